@@ -1,5 +1,6 @@
 #include "policies/service/cold.hpp"
 
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/when.hpp"
@@ -184,7 +185,12 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
     // No client stays with a replaced primary that may accept writes (G4).
     const Switch* w = open_switch(t.s, t.c).is;
     // A machine that was switched off boots as a primary, and may do so between two probes.
-    const bool unfenced = w && (w->accepts_two_primaries() || w->fence.failed() || w->fence.powered_off);
+    const auto has_powered_off = [&](const ServiceState* mover) {
+        const auto& end = mover->history.last;
+        return end && end->powered_off && end->from == t.c.datacenter(old) && moves_with(t.s, t.c, *mover);
+    };
+    const bool unfenced = (w && (w->accepts_two_primaries() || w->fence.failed() || w->fence.powered_off)) ||
+                          std::ranges::any_of(initiators_of(t.s, t.c), has_powered_off);
     // In a pair, the old datacenter may have started again behind a partition.
     if (const Assembly* votes = t.c.votes; votes && votes->is_pair()) {
         const NodeIndex peer = votes->cluster.peer();
