@@ -60,8 +60,8 @@ bool is_beyond_ranking(const Turn& t, EndpointIndex e) {
         return !other.excluded && other.rank.settled == SiteClass::working;
     };
     const bool has_fallback = service.on_all_down.mode > OnAllDown::Mode::last_good;
-    return !is_ranked(service) && !has_fallback && (t.s.latch.active || service.group) &&
-           std::ranges::none_of(t.s.endpoints, works);
+    return (!is_ranked(service) || move_needs_approval(t.s, t.c, e)) && !has_fallback &&
+           (t.s.latch.active || service.group) && std::ranges::none_of(t.s.endpoints, works);
 }
 
 /// In a pair, a blocked path between the sites disputes both. Clients then fare better there than with a

@@ -109,14 +109,6 @@ Duration round_of_probes(const ServiceContext& c, EndpointIndex e) {
     return std::min<Duration>(longest, 10s);
 }
 
-/// Whether the safety gate would ask an operator before the latch moves there.
-bool move_needs_approval(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
-    if (!s.latch.active || s.latch.active == to || s.endpoints[*s.latch.active].excluded) return false;
-    const Switch draft{
-        .cause = SwitchCause::site_down, .from = c.datacenter(*s.latch.active), .to = c.datacenter(to)};
-    return s.running || !needs_operator(blockers(GateStep::start, draft, {s, c, {}})).empty();
-}
-
 bool share_store_fault(const ServiceState& s, const ServiceContext& c, EndpointIndex a, EndpointIndex b) {
     return c.any_needed_member(a, [&](const MemberState& first) {
         const Observation& seen = first.health.last;
@@ -132,6 +124,13 @@ bool share_store_fault(const ServiceState& s, const ServiceContext& c, EndpointI
 }
 
 } // namespace
+
+bool move_needs_approval(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+    if (!s.latch.active || s.latch.active == to || s.endpoints[*s.latch.active].excluded) return false;
+    const Switch draft{
+        .cause = SwitchCause::site_down, .from = c.datacenter(*s.latch.active), .to = c.datacenter(to)};
+    return s.running || !needs_operator(blockers(GateStep::start, draft, {s, c, {}})).empty();
+}
 
 void rank_sites(Turn& t) {
     if (t.c.service.follows_primary()) return;

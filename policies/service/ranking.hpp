@@ -10,6 +10,9 @@ void rank_sites(Turn& t);
 /// Whether the ranking may choose the answer. It may not if a key, a group, an approval or a hook decides.
 bool is_ranked(const Service& service);
 
+/// Whether the safety gate would ask an operator before the latch moves there.
+bool move_needs_approval(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
+
 /// Leaves only the candidates of the best class usable.
 std::vector<Candidate> in_best_class(std::vector<Candidate> list, const ServiceState& s,
                                      const ServiceContext& c);
