@@ -51,7 +51,8 @@ policies::ClientView view_of(const Subject& s) {
 bool clients_truly_fail(const Subject& s) {
     for (std::size_t site = 0; site < s.stage.setup.sites; ++site)
         if (s.served.chosen[site] > 0 && s.truth(site).dead.holds && s.drawn.places[site].checked) return true;
-    return s.served.servfail > 0.999;
+    // Resolvers skip a node of a pair that abstains.
+    return s.served.servfail > 0.999 && !(s.stage.setup.pair && s.drawn.follows);
 }
 
 bool is_settled(const Subject& s) {
@@ -117,7 +118,9 @@ void TruthJudge::judge_facts(const Subject& s, const policies::Report& report) {
     for (std::size_t site = 0; site < stage_.setup.sites; ++site) {
         const Truth& t = s.truth(site);
         const bool named = is_named_as_unhealthy(s, report, site);
-        if (named && t.healthy.holds)
+        // The node of a pair keeps a disputed verdict while its peer is away (L30).
+        const bool may_keep_verdict = stage_.setup.pair && stage_.running().size() < 2;
+        if (named && t.healthy.holds && !may_keep_verdict)
             stage_.violated("Same facts", s.server.name + " reports the healthy " + site_names[site] +
                                               " as unhealthy for " + s.title());
         using enum policies::Override::Kind;
