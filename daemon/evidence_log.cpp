@@ -116,8 +116,11 @@ void EvidenceLog::happened(const policies::Transition& t) {
     if (t.change == Change::drill_ended) end_drill(t.severity != policies::Severity::info);
     const bool was_idle = changed_.empty();
     // A site that is forced up stays in rotation, so its failure is no transition of a service.
-    const auto forces_up = [](const policies::Override& o) { return o.kind == policies::Override::Kind::force_up; };
-    if (t.service.empty() && !t.datacenter.empty() && std::ranges::any_of(parts_.engine.overrides(), forces_up))
+    const auto forces_up = [](const policies::Override& o) {
+        return o.kind == policies::Override::Kind::force_up;
+    };
+    if (t.service.empty() && !t.datacenter.empty() &&
+        std::ranges::any_of(parts_.engine.overrides(), forces_up))
         for (std::string& service : tracker_.served_from(t.datacenter)) changed_.insert(std::move(service));
     if (!t.service.empty()) changed_.insert(t.service);
     if (!t.service.empty() && t.drill && !t.subject.empty()) drill_switches_.insert(t.subject);

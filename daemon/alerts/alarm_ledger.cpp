@@ -137,8 +137,10 @@ void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bo
     const auto end_of = [&](const Alert::Fields& labels) -> std::string {
         if (abstains) return "This page has ended, but " + node_ + " still abstains. ";
         const auto site = labels.find("datacenter");
-        if (site == labels.end() || std::ranges::count(muted, site->second, &Alarm::datacenter) == 0) return "This is over. ";
-        return "This page has ended, because an override has taken " + site->second + " out of rotation. It is still unhealthy. ";
+        if (site == labels.end() || std::ranges::count(muted, site->second, &Alarm::datacenter) == 0)
+            return "This is over. ";
+        return "This page has ended, because an override has taken " + site->second +
+               " out of rotation. It is still unhealthy. ";
     };
     std::set<std::string_view> open; // the incidents that still have a page
     for (const auto& [labels, entry] : entries_)

@@ -2,8 +2,8 @@
 #include "policies/incidents/incidents.hpp"
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
-#include "daemon/page/status.hpp"
 #include "daemon/page/service_groups.hpp"
+#include "daemon/page/status.hpp"
 
 #include <algorithm>
 #include <map>
@@ -22,8 +22,7 @@ std::string alarm_item(const Facts& f, const policies::Alarm& a) {
     const std::string where = link("service", a.service) +
                               (a.service.empty() || a.datacenter.empty() ? "" : " in ") +
                               link("datacenter", a.datacenter);
-    return "<li>" + (where.empty() ? "" : where + ": ") + escape(a.prose()) +
-           offers(a.offers) + " <small>" +
+    return "<li>" + (where.empty() ? "" : where + ": ") + escape(a.prose()) + offers(a.offers) + " <small>" +
            ago(f.report.at.wall_at(a.since), f.report.at.wall) + "</small></li>";
 }
 
@@ -81,10 +80,16 @@ std::string automatic_failovers(const Report& r) {
     const auto& named = running.empty() ? coming : running;
     if (named.empty()) return {};
     const ServiceReport& first = *named.front();
-    const std::string to = first.coming_failover ? first.coming_failover->to : first.running ? first.running->to : "";
-    const std::string what = "An automatic failover" + (named.size() > 1 ? " of " + counted(named.size(), "service") : to.empty() ? "" : " to " + to);
+    const std::string to = first.coming_failover ? first.coming_failover->to
+                           : first.running       ? first.running->to
+                                                 : "";
+    const std::string what =
+        "An automatic failover" + (named.size() > 1 ? " of " + counted(named.size(), "service")
+                                   : to.empty()     ? ""
+                                                    : " to " + to);
     if (first.coming_failover)
-        return what + " starts at " + to_string(r.at.wall_at(first.coming_failover->starts)).substr(11, 8) + " UTC if this lasts.";
+        return what + " starts at " + to_string(r.at.wall_at(first.coming_failover->starts)).substr(11, 8) +
+               " UTC if this lasts.";
     return what + (first.running && first.running->rollback ? " is being rolled back." : " is in progress.");
 }
 

@@ -39,7 +39,9 @@ Mood mood_of(const Report& report) {
     for (const Incident& i : report.incidents)
         if (!i.planned) worst = std::max(worst, i.severity);
     if (worst != Severity::info) return worst == Severity::critical ? Mood::bad : Mood::warn;
-    const auto serves = [](const ServiceReport& s) { return s.state != ServiceStatus::undecided && s.impact == Impact::served; };
+    const auto serves = [](const ServiceReport& s) {
+        return s.state != ServiceStatus::undecided && s.impact == Impact::served;
+    };
     return !report.services.empty() && std::ranges::all_of(report.services, serves) ? Mood::good : Mood::idle;
 }
 
@@ -57,7 +59,8 @@ std::string overrides(const Facts& f) {
                               (o.steers() ? "<small>" + escape(steering_text(o)) + "</small>" : ""),
                           escape(o.scope.to_string()), escape(o.operator_name),
                           o.open_ended ? "never" : until(o.expires, f.report.at.wall),
-                          "<span class=\"why\">" + escape(o.reason) + "</span>", command(end_command(o, all))});
+                          "<span class=\"why\">" + escape(o.reason) + "</span>",
+                          command(end_command(o, all))});
     if (all.empty()) return "<div id=\"overrides\" data-live></div>";
     return section("overrides", "Overrides",
                    t.to_string("") + note_of_more(all.size(), most, "fairwayctl status --wide"));
@@ -67,8 +70,8 @@ std::string overview(const Facts& f, const Listing& l) {
     const auto& all = f.report.incidents;
     const bool wrong = !all.empty() && !all.front().planned && all.front().severity > Severity::info;
     return frame(f, "Overview",
-                 incidents(f) + decisions(f) + sites(f) + overrides(f) + services(f, l) +
-                     name_servers(f) + recent_events(f),
+                 incidents(f) + decisions(f) + sites(f) + overrides(f) + services(f, l) + name_servers(f) +
+                     recent_events(f),
                  wrong ? as_sentence(all.front().text) : headline(f.report));
 }
 

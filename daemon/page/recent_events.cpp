@@ -54,7 +54,7 @@ std::string told(const JournalLine& l) {
         return text + "<br><span class=\"note\">" + message(as_sentence(record.text("reason"))) + "</span>";
     }
     const bool ok = result.flag("accepted") || result.flag("ok");
-    const std::string said = record.flag("dry_run") && ok                ? "Dry run."
+    const std::string said = record.flag("dry_run") && ok         ? "Dry run."
                              : e.kind == JournalEntry::Kind::hook ? result.text("detail")
                                                                   : result.text("message");
     return text + (who(e).empty() ? "" : " by " + escape(who(e))) +
@@ -113,7 +113,8 @@ std::string switch_title(const SwitchEvents& w) {
     switch (w.state) {
     case SwitchEvents::State::running: return "switch started";
     case SwitchEvents::State::waiting: return "switch waiting for approval";
-    case SwitchEvents::State::completed: return w.problem.empty() ? "switch completed" : "switch completed after an error";
+    case SwitchEvents::State::completed:
+        return w.problem.empty() ? "switch completed" : "switch completed after an error";
     case SwitchEvents::State::cancelled: return "switch ended early";
     case SwitchEvents::State::ended_elsewhere: break;
     }
@@ -160,9 +161,11 @@ void add_incidents(DatedItems& items, const Facts& f) {
     for (const JournalLine& line : f.incidents) {
         const JsonValue incident = JsonValue::parse(line.entry.record).value_or(JsonValue());
         const std::string severity = incident.text("severity"), ended = incident.text("ended");
-        if (!shown.insert(incident.text("uid")).second || incident.flag("planned") || severity == "info") continue;
+        if (!shown.insert(incident.text("uid")).second || incident.flag("planned") || severity == "info")
+            continue;
         const auto is_first = [&](const JournalLine& other) {
-            return other.entry.what == "began" && other.entry.record.find('"' + incident.text("uid") + '"') != std::string::npos;
+            return other.entry.what == "began" &&
+                   other.entry.record.find('"' + incident.text("uid") + '"') != std::string::npos;
         };
         const auto first = std::ranges::find_if(f.incidents, is_first);
         const JournalEntry& began = first == f.incidents.end() ? line.entry : first->entry;
@@ -170,7 +173,8 @@ void add_incidents(DatedItems& items, const Facts& f) {
         if (!ended.empty()) add_sentence(note, "it ended at " + ended.substr(11, 8) + " UTC");
         const std::string title = ended.empty() ? "incident open" : "incident resolved";
         items.emplace(began.at, stamped(began, ended.empty() ? severity : "done",
-                                        "<strong>" + title + "</strong> " + link("datacenter", incident.text("datacenter")) +
+                                        "<strong>" + title + "</strong> " +
+                                            link("datacenter", incident.text("datacenter")) +
                                             "<br><span class=\"note\">" + escape(note) + "</span>"));
     }
 }
@@ -228,7 +232,8 @@ std::string recent_events(const Facts& f) {
     std::string items;
     for (const auto& [at, item] : all) items += item;
     return section("timeline", "Recent events",
-                   event_list(f, items) + R"(<p class="note">The <a href="/timeline">timeline</a> has all events.</p>)");
+                   event_list(f, items) +
+                       R"(<p class="note">The <a href="/timeline">timeline</a> has all events.</p>)");
 }
 
 } // namespace fairway::daemon::page

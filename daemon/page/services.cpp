@@ -23,7 +23,8 @@ struct Filter {
 
 constexpr std::array<Filter, 5> filters{
     {{"waiting", "Needs approval", waits_for_approval},
-     {"down", "Down", [](const ServiceReport& s) { return s.impact != Impact::served && !waits_for_approval(s); }},
+     {"down", "Down",
+      [](const ServiceReport& s) { return s.impact != Impact::served && !waits_for_approval(s); }},
      {"wrong", "Any problem", [](const ServiceReport& s) { return mood_of(s) != Mood::good; }},
      {"single", "No redundancy", lacks_redundancy},
      {"well", "No problem", [](const ServiceReport& s) { return mood_of(s) == Mood::good; }}}};

@@ -103,7 +103,8 @@ std::string for_strangers(std::string_view sentence) {
 policies::Report for_strangers(const policies::Report& report) {
     policies::Report told = report;
     for (auto* alarms : {&told.alarms, &told.muted})
-        for (auto& alarm : *alarms) alarm.text = OperatorMessage(for_strangers(alarm.prose()), alarm.offers).text();
+        for (auto& alarm : *alarms)
+            alarm.text = OperatorMessage(for_strangers(alarm.prose()), alarm.offers).text();
     for (auto& incident : told.incidents) redact(incident.text, incident.outcome);
     for (auto& page : told.pages) {
         redact(page.text, page.outcome);

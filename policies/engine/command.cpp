@@ -160,9 +160,11 @@ CommandResult Engine::rehearse(const Command& real, Now now) const {
 
 /// Under a freeze operators act only if they say that they know of it.
 std::string Engine::State::refusal_by_freeze(const Command& command, Now now) const {
-    if (command.while_frozen || std::ranges::count(overrides, Override::Kind::freeze, &Override::kind) == 0) return {};
+    if (command.while_frozen || std::ranges::count(overrides, Override::Kind::freeze, &Override::kind) == 0)
+        return {};
     for (const ServiceIndex i : touched(command))
-        if (std::string why = freeze_refusal(command.what, services[i], context(i, now)); !why.empty()) return why;
+        if (std::string why = freeze_refusal(command.what, services[i], context(i, now)); !why.empty())
+            return why;
     return {};
 }
 
@@ -181,8 +183,10 @@ std::string Engine::State::freeze_notice(std::span<const ServiceIndex> frozen, N
     for (const ServiceIndex i : frozen) {
         const ServiceContext c = context(i, now);
         if (const Switch* w = moving_switch(services[i], c); w && w->is_past_fence())
-            return "Switch " + w->id + " may already have stopped " + (c.service.stateful ? "the primary in " : "") +
-                   w->from + ", so it continues. The freeze takes effect for its services when it ends or needs an operator.";
+            return "Switch " + w->id + " may already have stopped " +
+                   (c.service.stateful ? "the primary in " : "") + w->from +
+                   ", so it continues. The freeze takes effect for its services when it ends or needs an "
+                   "operator.";
     }
     for (const ServiceIndex i : frozen) {
         const std::vector<ServiceIndex> others = followers_of(services[i], context(i, now));
@@ -248,7 +252,8 @@ CommandResult Engine::obey(const Command& given, Effects& out, Now now) {
     result.message = as_sentence(result.message);
     if (result.accepted) std::ranges::copy(stake, std::back_inserter(result.details));
     if (result.accepted && is_dry_run(command))
-        if (std::string why = st.foretold_refusal(command, now); !why.empty()) result.details.push_back(std::move(why));
+        if (std::string why = st.foretold_refusal(command, now); !why.empty())
+            result.details.push_back(std::move(why));
     const bool moves = std::holds_alternative<Failover>(command.what) || std::holds_alternative<Move>(command.what) ||
                        std::holds_alternative<Failback>(command.what);
     // The others follow a database by their own probes, and must not run the hooks again.

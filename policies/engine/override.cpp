@@ -121,8 +121,9 @@ std::optional<LostService> takes_last(const ServiceState& s, const ServiceContex
     auto covered = [&](EndpointIndex e) { return covered_in(model.datacenter_of(service, e).name); };
     const auto moving = open_switch(s, c);
     if (moving && moves_with(s, c, *moving.initiator) && covered_in(moving->to)) // it is about to be moved to
-        return LostService{name, "switch " + moving->id + " moves " + name + " to " + moving->to +
-                                     ". Wait for it to finish, or abort it: " + command_text(Abort{name}, s, c)};
+        return LostService{name,
+                           "switch " + moving->id + " moves " + name + " to " + moving->to +
+                               ". Wait for it to finish, or abort it: " + command_text(Abort{name}, s, c)};
     if (const auto address = IpAddress::parse(scope.address); address && is_last_ipv6_address(s, c, *address))
         return LostService{name, scope.address + " is the last IPv6 address of " + name};
     if (service.follows_primary() && s.followed) {
@@ -328,7 +329,8 @@ std::string Engine::State::held_by_another(const Scope& scope, Now now) const {
     const auto index = model->find_titled(scope.service);
     const Override* f = index ? freezing_override(context(*index, now)) : nullptr;
     if (!f) return {};
-    return ". But " + deed(*f, f->scope.to_string(), now.wall) + " To end that: " + end_command(*f, overrides);
+    return ". But " + deed(*f, f->scope.to_string(), now.wall) +
+           " To end that: " + end_command(*f, overrides);
 }
 
 CommandResult Engine::State::run(const EndOverride& end, const std::string& who, Effects& out, Now now) {
@@ -412,7 +414,8 @@ void Engine::State::expire_overrides(Effects& out, Now now) {
     if (thaws) review_freezes(out, now);
 }
 
-/// A switch that stopped between its fence and its promotion would leave the database without a primary (L19).
+/// A switch that stopped between its fence and its promotion would leave the database without a primary
+/// (L19).
 void Engine::State::let_fenced_switch_pass(ServiceIndex frozen, Effects& out, Now now) {
     const ServiceContext c = context(frozen, now);
     const auto fenced = find_switch(services[frozen], c, [&](const Operation<Switch>& w) {

@@ -319,9 +319,12 @@ void share_prospects(Report& r, std::span<const ServiceContext> contexts, const 
 
 /// A switch that Fairway has begun is still moving the service, and nothing holds it or is overdue.
 bool runs_failover(const ServiceState& s, const ServiceContext& c) {
-    const Switch* w = c.service.hooks.empty() && !c.service.stateful && !c.service.group ? nullptr : moving_switch(s, c);
-    if (!w || w->requested() || w->waits() || w->step >= SwitchStep::after_failover || held_switch(s, c)) return false;
-    const bool fence_is_overdue = w->step == SwitchStep::fence && c.now.wall - w->step_since >= fence_pages_after;
+    const Switch* w =
+        c.service.hooks.empty() && !c.service.stateful && !c.service.group ? nullptr : moving_switch(s, c);
+    if (!w || w->requested() || w->waits() || w->step >= SwitchStep::after_failover || held_switch(s, c))
+        return false;
+    const bool fence_is_overdue =
+        w->step == SwitchStep::fence && c.now.wall - w->step_since >= fence_pages_after;
     return !fence_is_overdue && (!s.frozen || w->while_frozen);
 }
 
@@ -395,7 +398,8 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     if (silence != danger.blockers.end()) stake.unobserved = silence->text;
     stake.runs_elsewhere = c.service.hooks_run_elsewhere;
     // Once the old database is stopped, there is nothing left to accept.
-    stake.command = stake.first.empty() ? to_string(danger.approval(w.id)) : command_text(Approve{w.id}, s, c);
+    stake.command =
+        stake.first.empty() ? to_string(danger.approval(w.id)) : command_text(Approve{w.id}, s, c);
     if (!stake.restart.empty() && danger.bars_approval())
         stake.command = danger.unfence.empty() ? "fairwayctl status " + c.service.title() : danger.unfence;
     return stake;
@@ -431,7 +435,8 @@ Report Engine::report(Now now) const {
         r.services[s.index].switched_with = switched_with(r, s, contexts[s.index]);
     share_prospects(r, contexts, st.databases);
     for (const ServiceState& s : st.services)
-        r.services[s.index].fails_over = r.services[s.index].coming_failover || runs_failover(s, contexts[s.index]);
+        r.services[s.index].fails_over =
+            r.services[s.index].coming_failover || runs_failover(s, contexts[s.index]);
     return r;
 }
 

@@ -85,7 +85,8 @@ class Alarms {
         if (first == raised().end() || !first->offers.empty()) return;
         std::vector<Offer> offers = ways_out(s_, c_);
         // A single address fails while its site passes.
-        if (const Override* f = first->id == AlarmId::dead_address ? freezing_override(c_) : nullptr; f && offers.empty())
+        if (const Override* f = first->id == AlarmId::dead_address ? freezing_override(c_) : nullptr;
+            f && offers.empty())
             first->next = end_command(*f, c_.overrides);
         if (offers.empty()) return;
         first->text = OperatorMessage(first->text, offers).text();
@@ -113,12 +114,15 @@ class Alarms {
         if (!s_.outage.all_down && !s_.outage.all_excluded && answer_is_error(s_, c_))
             outage = s_.plan.kind == AnswerPlan::Kind::servfail ? "The frozen answer is an error (SERVFAIL)."
                                                                 : "The frozen answer is that of on_all_down.";
-        else if (s_.followed && s_.start.served() && !switch_passes_freeze(s_, c_) && primary_has_left(s_, c_, s_.followed->endpoint))
-            outage = "The primary has left " + dc(s_.followed->endpoint) + ", and traffic does not follow it.";
+        else if (s_.followed && s_.start.served() && !switch_passes_freeze(s_, c_) &&
+                 primary_has_left(s_, c_, s_.followed->endpoint))
+            outage =
+                "The primary has left " + dc(s_.followed->endpoint) + ", and traffic does not follow it.";
         std::string text = deed(f, "it", c_.now.wall);
         add_sentence(text, outage);
         if (const Switch* w = held_switch(s_, c_))
-            add_sentence(text, "the freeze holds " + std::string(w->rollback ? "the rollback of " : "") + "switch " + w->id);
+            add_sentence(text, "the freeze holds " + std::string(w->rollback ? "the rollback of " : "") +
+                                   "switch " + w->id);
         Alarm& a = add(AlarmId::frozen, text, c_.now.at(f.since));
         a.harms_clients = !outage.empty();
         if (a.harms_clients) a.severity = Severity::critical;
@@ -137,7 +141,7 @@ class Alarms {
     void primary() {
         if (s_.absence.no_primary || s_.absence.critical) {
             Alarm& a = add(AlarmId::no_primary, reason_text(s_, c_),
-                                  s_.absence.unclaimed_since.value_or(s_.answer.since));
+                           s_.absence.unclaimed_since.value_or(s_.answer.since));
             if (s_.absence.critical && !is_minority_view(s_, c_)) a.severity = Severity::critical;
         }
         if (const auto since = s_.pair.abstains_since; since && c_.now.mono - *since >= abstention_may_pass)
@@ -158,7 +162,7 @@ class Alarms {
             add(AlarmId::database_unreadable, rival->message, rival->since, dc(s_.followed->endpoint));
         if (s_.site_faults.partial_failure)
             add(AlarmId::partial_failure, partial_failure_text(s_, c_, s_.followed->endpoint),
-                       *s_.site_faults.partial_failure, dc(s_.followed->endpoint));
+                *s_.site_faults.partial_failure, dc(s_.followed->endpoint));
     }
 
     void runbook() {
@@ -189,7 +193,8 @@ class Alarms {
         if (const auto fault = missing_primary(s_, c_))
             add(AlarmId::missing_primary, fault->text, fault->since, dc(fault->endpoint));
         if (const auto fault = serves_standby(s_, c_)) {
-            add(AlarmId::only_standbys, fault->text, fault->since, dc(fault->endpoint)).severity = fault->severity;
+            add(AlarmId::only_standbys, fault->text, fault->since, dc(fault->endpoint)).severity =
+                fault->severity;
         }
         if (s_.cannot_commit) failing_commits();
         if (auto lost = lost_writes_alarm(s_, c_)) out_.push_back(std::move(*lost));
@@ -335,7 +340,8 @@ class Alarms {
         if (fails && (ruling || !state.excluded)) unhealthy_site(e, ruling);
         else if (auto alarm = idle_failure_alarm(s_, c_, e)) out_.push_back(std::move(*alarm));
     }
-    /// `fit` does not follow the checks of a site that an override rules, so its time is not that of the fault.
+    /// `fit` does not follow the checks of a site that an override rules, so its time is not that of the
+    /// fault.
     void unhealthy_site(EndpointIndex e, const Override* ruling) {
         const EndpointState& state = s_.endpoints[e];
         const MemberState* m = ruling ? culprit(c_.bound[e], c_.members) : nullptr;
@@ -343,7 +349,8 @@ class Alarms {
         std::string text = observed_reason(s_, c_, e);
         const bool harms = harms_clients(e);
         if (harms && (ruling || s_.frozen))
-            add_sentence(text, ruling ? "a `force up` keeps the traffic there" : "a freeze keeps the traffic there");
+            add_sentence(text, ruling ? "a `force up` keeps the traffic there"
+                                      : "a freeze keeps the traffic there");
         Alarm& a = add(AlarmId::endpoint_unfit, text, since, dc(e));
         a.quiet = recovers_from_routine_work(state) && !ruling;
         a.harms_clients = harms;
@@ -351,10 +358,12 @@ class Alarms {
     /// The alarms of a whole service come first, and one of them may report the same outage.
     bool harms_clients(EndpointIndex e) const {
         const auto is_wider = [](const Alarm& a) {
-            return a.id == AlarmId::all_down || a.id == AlarmId::no_primary || a.id == AlarmId::partial_failure ||
-                   a.id == AlarmId::not_started || a.id == AlarmId::abstains;
+            return a.id == AlarmId::all_down || a.id == AlarmId::no_primary ||
+                   a.id == AlarmId::partial_failure || a.id == AlarmId::not_started ||
+                   a.id == AlarmId::abstains;
         };
-        return fails_clients(s_, c_, e) && share_of(s_.plan, e) > 0 && std::ranges::none_of(raised(), is_wider);
+        return fails_clients(s_, c_, e) && share_of(s_.plan, e) > 0 &&
+               std::ranges::none_of(raised(), is_wider);
     }
     /// A preflight needs both sites, so it is not offered while one of them is lost.
     std::string preflight_command(EndpointIndex to) const {

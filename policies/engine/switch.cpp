@@ -1,4 +1,5 @@
-// Carries out the commands about a switch (L17). policies/service/refusals.hpp decides whether they are accepted.
+// Carries out the commands about a switch (L17). policies/service/refusals.hpp decides whether they are
+// accepted.
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
 #include "policies/service/pair.hpp"
@@ -135,7 +136,8 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
 CommandResult Engine::State::run(const Failover& f, const std::string& who, Effects& out, Now now) {
     auto index = moved_by(f.service);
     if (!index) return refused(not_one(*model, f.service));
-    if (const std::string why = refusal(f, services[*index], context(*index, now)); !why.empty()) return refused(why);
+    if (const std::string why = refusal(f, services[*index], context(*index, now)); !why.empty())
+        return refused(why);
     const Service& service = model->services[*index];
     const auto to = model->endpoint_in(service, f.to);
     if (!f.accept_claim) {
@@ -214,7 +216,8 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
     for (ServiceState& s : services) {
         if (!s.running || s.running->id != a.switch_id) continue;
         ServiceContext c = context(s.index, now);
-        if (a.dry_run && s.running->waits()) return {.accepted = true, .message = "If you approve " + a.switch_id + ":"};
+        if (a.dry_run && s.running->waits())
+            return {.accepted = true, .message = "If you approve " + a.switch_id + ":"};
         if (const std::string why = refusal(a, s, c); !why.empty()) return refused(why);
         if (const std::string witness = never_runs_hooks(c); !witness.empty()) return refused(witness);
         const Danger danger = danger_of(s, c, *s.running, claims_of(s, c));
@@ -238,7 +241,8 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
 CommandResult Engine::State::run(const Move& m, const std::string& who, Effects& out, Now now) {
     auto index = moved_by(m.service);
     if (!index) return refused(not_one(*model, m.service));
-    if (const std::string why = refusal(m, services[*index], context(*index, now)); !why.empty()) return refused(why);
+    if (const std::string why = refusal(m, services[*index], context(*index, now)); !why.empty())
+        return refused(why);
     const Service& service = model->services[*index];
     const auto to = model->endpoint_in(service, m.to);
     constexpr auto cause = SwitchCause::requested_move;

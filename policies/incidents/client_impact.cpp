@@ -58,7 +58,8 @@ bool clients_fail(const Report& r, const Alarm& a, const ServiceReport& s) {
         if (recovers_from_rollback(r, s, a.datacenter)) return false;
         // Unless something holds the answer, a failover is about to remove the site.
         const auto e = std::ranges::find(s.endpoints, a.datacenter, &EndpointReport::datacenter);
-        const bool held = s.state == ServiceStatus::frozen || e == s.endpoints.end() || e->braked || !e->ordered.empty();
+        const bool held =
+            s.state == ServiceStatus::frozen || e == s.endpoints.end() || e->braked || !e->ordered.empty();
         return held || lasts_too_long(r, a, s);
     }
     if (s.stores_unreached) return false;

@@ -46,12 +46,12 @@ enum : unsigned {
     switchover = 1U << 3, ///< every switchover raises it until the old primary has rejoined
     standalone = 1U << 4, ///< it has its own incident, whatever else is wrong with the service
     isolation = 1U << 5,  ///< a name server raises it when it loses its network
-    clusterwide = 1U << 6, ///< it names no service, and all nodes raise it for one cause
-    after_loss = 1U << 7,  ///< it follows from the loss or the return of a name server's machine
-    secondary = 1U << 8,   ///< it follows from most other faults of a service
-    blocking = 1U << 9,    ///< it names no service, and may keep all from failing over automatically
-    figures = 1U << 10,    ///< its text has measurements that change
-    own_site = 1U << 11,   ///< only a fault of its own datacenter can be its cause
+    clusterwide = 1U << 6,  ///< it names no service, and all nodes raise it for one cause
+    after_loss = 1U << 7,   ///< it follows from the loss or the return of a name server's machine
+    secondary = 1U << 8,    ///< it follows from most other faults of a service
+    blocking = 1U << 9,     ///< it names no service, and may keep all from failing over automatically
+    figures = 1U << 10,     ///< its text has measurements that change
+    own_site = 1U << 11,    ///< only a fault of its own datacenter can be its cause
     never_muted = 1U << 12, ///< It needs an operator, even during a maintenance.
 };
 } // namespace alarm_class

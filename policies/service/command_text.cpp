@@ -13,7 +13,8 @@ std::string flag_text(bool given, const std::string& name) { return given ? " --
 
 template<class What> std::string accepted_risks(const What& what) {
     return flag_text(what.accept_two_primaries, "accept-two-primaries") +
-           flag_text(what.accept_unknown, "accept-unknown") + flag_text(what.accept_unhealthy, "accept-unhealthy");
+           flag_text(what.accept_unknown, "accept-unknown") +
+           flag_text(what.accept_unhealthy, "accept-unhealthy");
 }
 
 std::string arguments_of(const SetOverride& set) {
@@ -43,7 +44,8 @@ std::string arguments_of(const EndOverride& end) {
 }
 
 std::string arguments_of(const Failover& f) {
-    return "failover " + f.service + " --to " + f.to + flag_text(f.accept_claim, "accept-claim") + accepted_risks(f);
+    return "failover " + f.service + " --to " + f.to + flag_text(f.accept_claim, "accept-claim") +
+           accepted_risks(f);
 }
 
 std::string arguments_of(const Failback& f) {
@@ -58,7 +60,9 @@ std::string arguments_of(const Move& m) {
     return "switch " + m.service + " --to " + m.to + flag_text(m.accept_unhealthy, "accept-unhealthy");
 }
 
-std::string arguments_of(const Abort& a) { return "switch " + a.service + " --abort" + flag_text(a.force, "force"); }
+std::string arguments_of(const Abort& a) {
+    return "switch " + a.service + " --abort" + flag_text(a.force, "force");
+}
 std::string arguments_of(const Preflight& p) { return "preflight " + p.service; }
 std::string arguments_of(const RetryRejoin& r) { return "rejoin " + r.service; }
 
@@ -71,7 +75,8 @@ std::string to_string(const Command& command) {
 
 std::string end_command(const Override& o, std::span<const Override> all) {
     using enum Override::Kind;
-    const bool meets_freeze = o.kind != freeze && o.kind != drill && std::ranges::count(all, freeze, &Override::kind) > 0;
+    const bool meets_freeze =
+        o.kind != freeze && o.kind != drill && std::ranges::count(all, freeze, &Override::kind) > 0;
     return to_string(Command{.what = EndOverride{o.scope, o.kind}, .while_frozen = meets_freeze});
 }
 

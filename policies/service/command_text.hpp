@@ -8,8 +8,8 @@
 
 namespace fairway::policies {
 
-/// Returns a line such as "fairwayctl failover shop.gtm.example.com --to west --while-frozen". Of the commands
-/// that set an override, only `weight` is supported.
+/// Returns a line such as "fairwayctl failover shop.gtm.example.com --to west --while-frozen". Of the
+/// commands that set an override, only `weight` is supported.
 std::string to_string(const Command& command);
 
 /// Returns the command that ends the override. It passes the freezes among `all`.

@@ -407,7 +407,8 @@ std::string observed_reason(const ServiceState& s, const ServiceContext& c, Endp
     if (state.stall.left_behind) return left_behind_text(c, e);
     if (state.catch_up.waits && state.readiness == Readiness::ready) return catch_up_text(s, c, e);
     if (const MemberState* m = culprit(c.bound[e], c.members)) return member_text(c, *m);
-    if (state.observed.readiness == Readiness::unready && state.drained.empty()) return "a check under `not` passes";
+    if (state.observed.readiness == Readiness::unready && state.drained.empty())
+        return "a check under `not` passes";
     if (catches_up(s, c, e)) return "it has not replicated the writes of the other sites yet";
     if (state.delays.damping.suppressed) return suppressed_text(c, state);
     if (state.group.verdict != Readiness::ready && state.readiness == Readiness::ready)

@@ -66,10 +66,12 @@ std::optional<Instant> database_failing_since(const ServiceState& s, const Servi
 
 } // namespace
 
-std::optional<ClientFailure> failure_for_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+std::optional<ClientFailure> failure_for_clients(const ServiceState& s, const ServiceContext& c,
+                                                 EndpointIndex e) {
     const auto application = application_failing_since(s, c, e), database = database_failing_since(s, c, e);
     if (!application && !database) return std::nullopt;
-    return ClientFailure{std::min(application.value_or(Instant::max()), database.value_or(Instant::max())), database};
+    return ClientFailure{std::min(application.value_or(Instant::max()), database.value_or(Instant::max())),
+                         database};
 }
 
 /// The site is unhealthy, and single passes since then prove no recovery.
@@ -97,7 +99,8 @@ bool answer_is_error(const ServiceState& s, const ServiceContext& c) {
     if (!s.start.served() || s.plan.undecided || !has_family(c.service)) return false;
     if (s.plan.kind == AnswerPlan::Kind::nodata) return c.service.on_all_down.mode == OnAllDown::Mode::nodata;
     const auto is_site = [&](const Choice& k) {
-        return k.endpoint != no_endpoint || (!k.fails() && c.service.on_all_down.mode == OnAllDown::Mode::all);
+        return k.endpoint != no_endpoint ||
+               (!k.fails() && c.service.on_all_down.mode == OnAllDown::Mode::all);
     };
     return std::ranges::none_of(s.plan.choices, is_site);
 }

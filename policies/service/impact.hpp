@@ -14,7 +14,8 @@ struct ClientFailure {
 };
 
 /// Returns the failure that a client would meet in this site. Replication lag is none.
-std::optional<ClientFailure> failure_for_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+std::optional<ClientFailure> failure_for_clients(const ServiceState& s, const ServiceContext& c,
+                                                 EndpointIndex e);
 /// The site is in the answer, and has such a failure.
 bool fails_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 /// The followed database has lost its role, and another one has it.

@@ -200,8 +200,7 @@ bool awaits_failback(const ServiceState& s, const ServiceContext& c) {
 
 std::string how_to_return(const ServiceState& s, const ServiceContext& c) {
     switch (c.service.failback) {
-    case Service::Failback::manual:
-        return "To fail back: " + command_text(Failback{c.service.title()}, s, c);
+    case Service::Failback::manual: return "To fail back: " + command_text(Failback{c.service.title()}, s, c);
     case Service::Failback::delayed:
         return "The service fails back automatically after " + brief(c.service.failback_after) +
                " without a failure";

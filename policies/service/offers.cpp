@@ -21,8 +21,10 @@ namespace {
 const std::string sends_traffic = "to send the traffic there", allows_failover = "to allow the failover";
 
 /// The end of an override for more than this service may meet the freeze of another one.
-Offer end_offer(const std::string& condition, const Override& o, const ServiceState& s, const ServiceContext& c) {
-    return {condition, o.scope.service.empty() ? end_command(o, c.overrides) : command_text(EndOverride{o.scope, o.kind}, s, c)};
+Offer end_offer(const std::string& condition, const Override& o, const ServiceState& s,
+                const ServiceContext& c) {
+    return {condition, o.scope.service.empty() ? end_command(o, c.overrides)
+                                               : command_text(EndOverride{o.scope, o.kind}, s, c)};
 }
 
 /// The `force up` of a site that is answered and fails. Returns null if there is none.
@@ -33,7 +35,8 @@ const Override* harmful_force(const ServiceState& s, const ServiceContext& c) {
 }
 
 std::vector<Offer> raised_weights(const ServiceState& s, const ServiceContext& c) {
-    SetOverride set{.scope = {c.service.name.to_string()}, .reason = "outage", .kind = Override::Kind::weight};
+    SetOverride set{
+        .scope = {c.service.name.to_string()}, .reason = "outage", .kind = Override::Kind::weight};
     for (const std::string& site : idle_sites(s, c)) set.weights[site] = 100;
     if (set.weights.empty() || !takes_weights(c.service.policy)) return {};
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
@@ -45,7 +48,8 @@ std::vector<Offer> ways_to_healthy_site(const ServiceState& s, const ServiceCont
     const bool has_healthy_site = std::ranges::any_of(s.endpoints, [](const EndpointState& e) {
         return e.observed.readiness == Readiness::ready && !e.excluded;
     });
-    if (const Override* o = has_healthy_site ? nullptr : needless_exclusion(s, c)) return {end_offer(sends_traffic, *o, s, c)};
+    if (const Override* o = has_healthy_site ? nullptr : needless_exclusion(s, c))
+        return {end_offer(sends_traffic, *o, s, c)};
     if (!has_healthy_site || s.outage.all_down) return raised_weights(s, c);
     const Override* o = harmful_force(s, c);
     if (!o && s.frozen) o = freezing_override(c);
@@ -60,13 +64,16 @@ std::vector<Offer> ways_to_primary(const ServiceState& s, const ServiceContext& 
     if (const Override* freeze = s.frozen && only_held ? freezing_override(c) : nullptr)
         return {end_offer("to let the traffic follow the primary", *freeze, s, c)};
     std::vector<Offer> offers;
-    if (exclusion && works) offers.push_back(end_offer("to serve from " + c.datacenter(from) + " again", *exclusion, s, c));
+    if (exclusion && works)
+        offers.push_back(end_offer("to serve from " + c.datacenter(from) + " again", *exclusion, s, c));
     const auto standby = best_standby(s, c);
     // An exclusion starts no hook, and `failover.after` only delays one.
     const auto coming = coming_failover(s, c);
-    const bool is_delayed = coming && coming->starts > c.now.mono && failover_delay(s, c) > 0s && site_gone(c, from);
+    const bool is_delayed =
+        coming && coming->starts > c.now.mono && failover_delay(s, c) > 0s && site_gone(c, from);
     if (standby && !open_switch(s, c) && (is_delayed || (s.endpoints[from].excluded && !coming)))
-        add_offer(offers, is_delayed ? "to fail over now" : "to fail over", Failover{c.service.title(), c.datacenter(*standby)}, s, c);
+        add_offer(offers, is_delayed ? "to fail over now" : "to fail over",
+                  Failover{c.service.title(), c.datacenter(*standby)}, s, c);
     if (!offers.empty() || works) return offers;
     const Override* o = override_against_failover(s, c);
     if (!o && standby && !open_switch(s, c) && !s.absence.no_primary) o = harmful_force(s, c);
@@ -78,7 +85,8 @@ std::vector<Offer> ways_to_primary(const ServiceState& s, const ServiceContext& 
 std::string usable_command(const Order& order, const ServiceState& s, const ServiceContext& c) {
     const Group* group = c.service.group && c.binding ? &c.model.groups[*c.service.group] : nullptr;
     const ServiceIndex leader = group && group->ordered ? group->services.front() : s.index;
-    const std::string why = leader == s.index ? refusal(order, s, c) : refusal(order, c.all[leader], context_of(c, leader));
+    const std::string why =
+        leader == s.index ? refusal(order, s, c) : refusal(order, c.all[leader], context_of(c, leader));
     return why.empty() ? command_text(order, s, c) : "";
 }
 
@@ -94,13 +102,15 @@ std::vector<Offer> ways_out(const ServiceState& s, const ServiceContext& c) {
     if (!c.service.follows_primary()) return ways_to_healthy_site(s, c);
     if (s.followed) return ways_to_primary(s, c);
     const Override* freeze = s.frozen && s.claims.claimed ? freezing_override(c) : nullptr;
-    return freeze ? std::vector{end_offer("to let the traffic follow the primary", *freeze, s, c)} : std::vector<Offer>();
+    return freeze ? std::vector{end_offer("to let the traffic follow the primary", *freeze, s, c)}
+                  : std::vector<Offer>();
 }
 
 const Override* needless_exclusion(const ServiceState& s, const ServiceContext& c) {
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
         const Override* o = ruling_override(c, e);
-        if (excludes(o) && s.endpoints[e].observed.readiness == Readiness::ready && named(c.service, e, s.endpoints[e].weight))
+        if (excludes(o) && s.endpoints[e].observed.readiness == Readiness::ready &&
+            named(c.service, e, s.endpoints[e].weight))
             return o;
         if (const Override* of_address = o ? nullptr : drain_of_address(s, c, e)) return of_address;
     }

@@ -80,7 +80,8 @@ std::string present_reason(const Turn& t) {
         const EndpointState& state = t.s.endpoints[e];
         if (share[e] > 0 || !named(t.c.service, e, state.weight)) continue;
         if (state.excluded || state.readiness == Readiness::unready)
-            add_sentence(text, t.datacenter(e) + (state.excluded ? " is out of rotation: " : " is unhealthy: ") +
+            add_sentence(text, t.datacenter(e) +
+                                   (state.excluded ? " is out of rotation: " : " is unhealthy: ") +
                                    unfit_reason(t.s, t.c, e));
     }
     add_sentence(text, standing_reason(t, t.s.plan));

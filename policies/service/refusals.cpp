@@ -71,7 +71,7 @@ std::string standby_unknown(const ServiceState& s, const ServiceContext& c, Endp
 
 /// Why the primary cannot be moved to `to`, with the options that would allow it. Empty: it can.
 std::string unfit_to_promote(const ServiceState& s, const ServiceContext& c, EndpointIndex to,
-                                    Accepted accepted) {
+                             Accepted accepted) {
     if (has_standby(s, c, to)) return {};
     const EndpointState& target = s.endpoints[to];
     const bool cold = c.service.has_cold_standbys(), standby = !cold && has_standby_database(s, c, to);
@@ -88,18 +88,23 @@ std::string unfit_to_promote(const ServiceState& s, const ServiceContext& c, End
     std::string text = unhealthy ? as_sentence(refusal) : "";
     add_sentence(text, unknown);
     if (!c.service.hooks.contains(Hook::Step::promote)) return text;
-    const Failover anyway{.service = c.service.title(), .to = c.datacenter(to), .accept_unknown = !standby, .accept_unhealthy = unhealthy};
+    const Failover anyway{.service = c.service.title(),
+                          .to = c.datacenter(to),
+                          .accept_unknown = !standby,
+                          .accept_unhealthy = unhealthy};
     return text + " To continue anyway: " + command_text(anyway, s, c);
 }
 
 Order accepting_unhealthy(SwitchCause cause, const std::string& service, const std::string& to) {
     if (cause == SwitchCause::requested_failback) return Failback{service, true};
-    if (cause == SwitchCause::requested_move) return Move{.service = service, .to = to, .accept_unhealthy = true};
+    if (cause == SwitchCause::requested_move)
+        return Move{.service = service, .to = to, .accept_unhealthy = true};
     return Failover{.service = service, .to = to, .accept_unhealthy = true};
 }
 
 /// Why a switch of the service cannot begin; empty: it can.
-std::string cannot_switch(const ServiceState& s, const ServiceContext& c, SwitchCause cause, EndpointIndex to, Accepted accepted = {}) {
+std::string cannot_switch(const ServiceState& s, const ServiceContext& c, SwitchCause cause, EndpointIndex to,
+                          Accepted accepted = {}) {
     const std::string& dc = c.datacenter(to);
     if (s.running && (!s.running->waits() || s.running->to == dc))
         return "switch " + s.running->id + " is under way (" + std::string(step_text(*s.running)) +
@@ -111,7 +116,8 @@ std::string cannot_switch(const ServiceState& s, const ServiceContext& c, Switch
                "finish";
     const bool planned = cause == SwitchCause::requested_move || cause == SwitchCause::requested_failback;
     if (const auto window = planned ? hold_window(c.model.rules, c.now.wall, Held::commanded) : std::nullopt)
-        return window->text() + ". Until then no switchover starts. To move anyway: " + command_text(Failover{c.service.title(), dc}, s, c);
+        return window->text() + ". Until then no switchover starts. To move anyway: " +
+               command_text(Failover{c.service.title(), dc}, s, c);
     bool follow = c.service.follows_primary();
     const auto seat = policies::seat(s, c);
     if (seat == to && s.pair.abstains_since)
@@ -147,7 +153,8 @@ std::string cannot_switch(const ServiceState& s, const ServiceContext& c, Switch
     const auto stranded = stranded_follower(s, c, dc);
     if (!stranded || stranded->is_waived(accepted)) return {};
     if (!stranded->is_waived({.unhealthy = true})) return stranded->text;
-    return as_sentence(stranded->text) + " To continue anyway: " + command_text(accepting_unhealthy(cause, c.service.title(), dc), s, c);
+    return as_sentence(stranded->text) +
+           " To continue anyway: " + command_text(accepting_unhealthy(cause, c.service.title(), dc), s, c);
 }
 
 std::string refusal_of(const Failover& f, const ServiceState& s, const ServiceContext& c) {
@@ -155,7 +162,8 @@ std::string refusal_of(const Failover& f, const ServiceState& s, const ServiceCo
     if (!to) return f.service + " has no endpoint in " + f.to;
     if (std::string why = immovable(s, c, *to); !why.empty()) return why;
     if (!f.accept_claim)
-        return cannot_switch(s, c, SwitchCause::requested_failover, *to, {f.accept_two_primaries, f.accept_unknown, f.accept_unhealthy});
+        return cannot_switch(s, c, SwitchCause::requested_failover, *to,
+                             {f.accept_two_primaries, f.accept_unknown, f.accept_unhealthy});
     const bool claims = c.service.follows_primary() && claims_of(s, c)[*to].fresh;
     return claims ? "" : "the database in " + f.to + " does not report that it is primary";
 }
@@ -169,8 +177,10 @@ std::string refusal_of(const Move& m, const ServiceState& s, const ServiceContex
 
 std::string refusal_of(const Failback& f, const ServiceState& s, const ServiceContext& c) {
     const auto* policy = std::get_if<ActivePassive>(&c.service.policy);
-    if (!policy || policy->order.empty()) return f.service + " is not active/passive, so it fails back automatically";
-    return cannot_switch(s, c, SwitchCause::requested_failback, failback_target(s, c), {.unhealthy = f.accept_unhealthy});
+    if (!policy || policy->order.empty())
+        return f.service + " is not active/passive, so it fails back automatically";
+    return cannot_switch(s, c, SwitchCause::requested_failback, failback_target(s, c),
+                         {.unhealthy = f.accept_unhealthy});
 }
 
 /// What the approval does not cover, with the next step and the command that covers it.
@@ -187,30 +197,36 @@ std::string not_accepted(const Approve& a, const Danger& danger) {
 std::string refusal_of(const Approve& a, const ServiceState& s, const ServiceContext& c) {
     if (!s.running || s.running->id != a.switch_id) return {}; // The node that has the switch decides.
     const Switch& w = *s.running;
-    if (!w.waits()) return "switch " + w.id + " needs no approval. It is under way (" + std::string(step_text(w)) + ")";
+    if (!w.waits())
+        return "switch " + w.id + " needs no approval. It is under way (" + std::string(step_text(w)) + ")";
     if (std::string other = moved_by_another(s, c); !other.empty()) return other;
     if (w.cause == SwitchCause::primary_gone && s.claims.claimed && !w.rollback)
         return "the primary responds again, so there is nothing to approve. To move anyway: " +
                command_text(Failover{c.service.title(), w.to}, s, c);
     const Danger danger = danger_of(s, c, w, claims_of(s, c));
-    if (const auto barred = std::ranges::find(danger.blockers, BlockerId::not_ready, &Blocker::id); barred != danger.blockers.end())
+    if (const auto barred = std::ranges::find(danger.blockers, BlockerId::not_ready, &Blocker::id);
+        barred != danger.blockers.end())
         return barred->text;
     if (std::string why = not_accepted(a, danger); !why.empty()) return why;
     const auto* other = a.without_cluster ? switch_elsewhere(s, c) : nullptr;
     if (!other) return {};
-    return c.votes->cluster.nodes[other->node].name + " is reachable and has switch " + other->is.id + ": approve that one";
+    return c.votes->cluster.nodes[other->node].name + " is reachable and has switch " + other->is.id +
+           ": approve that one";
 }
 
 std::string refusal_of(const Abort& a, const ServiceState& s, const ServiceContext& c) {
     if (!s.running && s.failed_promotion)
-        return a.force ? "" : "the switch has ended, but its promotion has failed. If you have completed it, add --force";
+        return a.force ? ""
+                       : "the switch has ended, but its promotion has failed. If you have completed it, add "
+                         "--force";
     if (!s.running) return "no switch of " + a.service + " is under way";
     const Switch& w = *s.running;
     const bool rolls_back = abort_rolls_back(a, s, c);
     if (const auto why = rolls_back ? std::nullopt : past_return(w, s.runbook.hook_running, a.force))
         return "switch " + w.id + " cannot be aborted: " + *why;
     const bool restarts_primary = rolls_back && w.is_automatic() && c.service.follows_primary();
-    if (w.requested() || s.frozen || restarts_primary || !runbook_view(s, c, claims_of(s, c)).cause_holds) return {};
+    if (w.requested() || s.frozen || restarts_primary || !runbook_view(s, c, claims_of(s, c)).cause_holds)
+        return {};
     return "switch " + w.id + " would restart at once, because its cause persists: " + as_sentence(w.reason) +
            (w.waits() ? " It does nothing without your approval." : "") +
            " To abort it, freeze the service, then use --abort --while-frozen: fairwayctl freeze --service " +
@@ -227,7 +243,8 @@ std::string refusal_of(const RetryRejoin& r, const ServiceState& s, const Servic
     if (!c.service.hooks.contains(Hook::Step::rejoin)) return r.service + " has no rejoin hook";
     const auto rejoin = stalled_rejoin(s, c);
     if (!rejoin)
-        return s.rejoin ? "the rejoin of " + s.rejoin->datacenter + " has not failed. It runs when that datacenter responds"
+        return s.rejoin ? "the rejoin of " + s.rejoin->datacenter +
+                              " has not failed. It runs when that datacenter responds"
                         : "no rejoin of " + r.service + " has failed";
     Blockers all = blockers(GateStep::rejoin, switch_before(*rejoin), {s, c, claims_of(s, c)});
     // Another node may get the command. Without its peer, the node of a pair takes it for an approval.
@@ -254,7 +271,8 @@ bool moves_primary(const Order& order) {
 /// A freeze, a drill beside it and a preflight change no answer that is held.
 bool leaves_answers_alone(const Order& order) {
     const auto of_kind = [](const auto& what) {
-        if constexpr (requires { what.kind; }) return what.kind == Override::Kind::freeze || what.kind == Override::Kind::drill;
+        if constexpr (requires { what.kind; })
+            return what.kind == Override::Kind::freeze || what.kind == Override::Kind::drill;
         else return false;
     };
     return std::visit(of_kind, order) || std::holds_alternative<Preflight>(order);
@@ -269,7 +287,8 @@ std::string freeze_refusal(const Order& order, const ServiceState& s, const Serv
     const bool has_begun = s.running && (s.running->fence.begun() || s.running->promotion_begun);
     const ServiceState* other = moves_primary(order) && !has_begun ? frozen_follower(s, c) : nullptr;
     if (!other) return {};
-    return c.model.services[other->index].title() + " uses the same database, and is frozen. To move it too, add --while-frozen.";
+    return c.model.services[other->index].title() +
+           " uses the same database, and is frozen. To move it too, add --while-frozen.";
 }
 
 std::string refusal(const Order& order, const ServiceState& s, const ServiceContext& c) {
@@ -285,7 +304,8 @@ EndpointIndex failback_target(const ServiceState& s, const ServiceContext& c) {
     const std::vector<EndpointIndex>& order = std::get<ActivePassive>(c.service.policy).order;
     for (const EndpointIndex e : order) {
         if (e == seat(s, c)) break;
-        if (!s.endpoints[e].degraded && cannot_switch(s, c, SwitchCause::requested_failback, e).empty()) return e;
+        if (!s.endpoints[e].degraded && cannot_switch(s, c, SwitchCause::requested_failback, e).empty())
+            return e;
     }
     return order.front();
 }

@@ -71,7 +71,8 @@ OperatorMessage stale_claim_text(const ServiceState& s, const ServiceContext& c,
                                 (!claim.epoch || claim.epoch > s.followed->epoch) &&
                                 !claim_of(seat, c.bound[seat], c.members, c.now.mono).fresh;
     std::vector<Offer> offers;
-    if (const auto rejoin = stalled_rejoin(s, c); rejoin && rejoin->datacenter == c.datacenter(second) && !may_be_current)
+    if (const auto rejoin = stalled_rejoin(s, c);
+        rejoin && rejoin->datacenter == c.datacenter(second) && !may_be_current)
         add_offer(offers, "to stop it and make it a standby", RetryRejoin{c.service.title()}, s, c);
     offers.push_back(accept_claim_offer("to use it as the primary instead", s, c, second));
     return {std::string("Split brain: the ") + (unrelated ? "database " : "old primary ") +
@@ -89,8 +90,10 @@ Offer end_abstention_offer(std::string condition, const ServiceState& s, const S
     return accept_claim_offer(std::move(condition), s, c, e);
 }
 
-Offer accept_claim_offer(std::string condition, const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    return {std::move(condition), command_text(Failover{c.service.title(), c.datacenter(e), true}, s, c), true};
+Offer accept_claim_offer(std::string condition, const ServiceState& s, const ServiceContext& c,
+                         EndpointIndex e) {
+    return {std::move(condition), command_text(Failover{c.service.title(), c.datacenter(e), true}, s, c),
+            true};
 }
 
 bool is_only_out_of_reach(const ServiceState& s, const ServiceContext& c) {
@@ -147,13 +150,15 @@ std::string no_primary_text(const ServiceState& s, const ServiceContext& c) {
                                      : "No database accepts writes.";
     if (s.followed) add_sentence(text, "traffic stays on " + c.datacenter(s.followed->endpoint));
     add_sentence(text, held_switch(s, c) ? "a freeze holds the switch to " + held_switch(s, c)->to
-                       : s.running ? switch_progress(*s.running) : who_could_take_over(s, c));
+                       : s.running       ? switch_progress(*s.running)
+                                         : who_could_take_over(s, c));
     return text;
 }
 
 std::string partial_failure_text(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     if (s.endpoints[e].excluded)
-        return "The application in " + c.datacenter(e) + ", which has the primary database, is unhealthy: " + observed_reason(s, c, e);
+        return "The application in " + c.datacenter(e) +
+               ", which has the primary database, is unhealthy: " + observed_reason(s, c, e);
     return "The application in " + c.datacenter(e) +
            " is unhealthy. Traffic stays there with the primary database: " + observed_reason(s, c, e);
 }
@@ -193,7 +198,8 @@ static std::string ranked_outage_text(const ServiceState& s, const ServiceContex
 OperatorMessage outage_text(const ServiceState& s, const ServiceContext& c) {
     const std::vector<Offer> offers = ways_out(s, c);
     if (const Override* o = needless_exclusion(s, c))
-        return {"all sites that get traffic are unhealthy. The checks of " + o->scope.to_string() + " pass, but it is " +
+        return {"all sites that get traffic are unhealthy. The checks of " + o->scope.to_string() +
+                    " pass, but it is " +
                     (o->kind == Override::Kind::maintenance  ? "under maintenance"
                      : o->kind == Override::Kind::force_down ? "forced down"
                                                              : "drained") +

@@ -23,7 +23,8 @@ std::string two_primaries_text(const ServiceState& s, const ServiceContext& c,
 /// The database of another site than the followed one takes writes.
 OperatorMessage stale_claim_text(const ServiceState& s, const ServiceContext& c, EndpointIndex second);
 /// The command that makes the service follow the database in `e`.
-Offer accept_claim_offer(std::string condition, const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+Offer accept_claim_offer(std::string condition, const ServiceState& s, const ServiceContext& c,
+                         EndpointIndex e);
 
 /// No database takes writes: where users go, and who could take over.
 std::string no_primary_text(const ServiceState& s, const ServiceContext& c);

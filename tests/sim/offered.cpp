@@ -42,7 +42,9 @@ class CommandLine {
         return !words_.empty() && (words_[0] == "A" || words_[0] == "AAAA") ? name + " " + word() : name;
     }
 
-    policies::Scope scope() { return {option("service"), option("datacenter"), option("tag"), option("address")}; }
+    policies::Scope scope() {
+        return {option("service"), option("datacenter"), option("tag"), option("address")};
+    }
     bool empty() const { return words_.empty(); }
 
   private:
@@ -66,7 +68,8 @@ std::optional<policies::Command> command_of(CommandLine& line) {
     const std::string verb = line.word();
     if (verb == "undrain") return Command{EndOverride{line.scope(), Kind::drain}};
     if (verb == "unfreeze") return Command{EndOverride{line.scope(), Kind::freeze}};
-    if (verb == "maintenance" && line.flag("end")) return Command{EndOverride{line.scope(), Kind::maintenance}};
+    if (verb == "maintenance" && line.flag("end"))
+        return Command{EndOverride{line.scope(), Kind::maintenance}};
     if (verb == "force" && line.word() == "off") return Command{EndOverride{line.scope(), Kind::force_up}};
     if (verb == "weight") return weight_command(line);
     if (verb == "rejoin") return Command{RetryRejoin{line.service()}};
@@ -85,8 +88,9 @@ std::optional<policies::Command> command_of(CommandLine& line) {
 }
 
 bool changes_something(const std::string& text) {
-    static const std::set<std::string> verbs{"approve", "failback", "failover", "force",    "maintenance", "preflight",
-                                             "rejoin",  "switch",   "undrain",  "unfreeze", "weight"};
+    static const std::set<std::string> verbs{"approve",     "failback",  "failover", "force",
+                                             "maintenance", "preflight", "rejoin",   "switch",
+                                             "undrain",     "unfreeze",  "weight"};
     CommandLine line(text);
     return line.word() == "fairwayctl" && verbs.contains(line.word());
 }
@@ -97,7 +101,8 @@ policies::Command parse_command(const std::string& text) {
     CommandLine line(text);
     const bool while_frozen = line.flag("while-frozen");
     std::optional<policies::Command> command = line.word() == "fairwayctl" ? command_of(line) : std::nullopt;
-    if (!command || !line.empty()) throw std::invalid_argument("an operator cannot give this command: " + text);
+    if (!command || !line.empty())
+        throw std::invalid_argument("an operator cannot give this command: " + text);
     command->while_frozen = while_frozen;
     return *command;
 }

@@ -94,7 +94,8 @@ std::vector<Offer> ways_on(const Switch& s, const Danger& danger) {
     const bool risky = danger.frozen || std::ranges::any_of(danger.blockers, has_flag);
     if (s.rollback) return {{"To run the unfence hook", command, risky}};
     if (!danger.act().empty()) return {{"To continue anyway", command, true}};
-    if (!danger.restart.empty()) return ways_from_fence(s, danger, {"To promote " + s.to + " instead", command, risky});
+    if (!danger.restart.empty())
+        return ways_from_fence(s, danger, {"To promote " + s.to + " instead", command, risky});
     if (!danger.fence_again) return {{"To continue", command, risky}};
     std::get<Approve>(approval.what).accept_two_primaries = true;
     return {{"If you have corrected the cause, run the fence again", command, risky},

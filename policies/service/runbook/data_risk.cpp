@@ -228,8 +228,11 @@ std::string loss_of(const ServiceState& s, const ServiceContext& c, EndpointInde
 
 DataLoss data_loss(const ServiceState& s, const ServiceContext& c, EndpointIndex to, bool two_primaries) {
     using enum DataLoss::Kind;
-    const auto loss = [&](DataLoss::Kind kind, std::string text) { return DataLoss{two_primaries ? split_brain : kind, std::move(text)}; };
-    if (std::string missing = missing_copies(s, c, to); !missing.empty()) return loss(unknown, std::move(missing));
+    const auto loss = [&](DataLoss::Kind kind, std::string text) {
+        return DataLoss{two_primaries ? split_brain : kind, std::move(text)};
+    };
+    if (std::string missing = missing_copies(s, c, to); !missing.empty())
+        return loss(unknown, std::move(missing));
     const std::string database = "the database in " + c.datacenter(to);
     const auto lag = lag_of(s, c, to);
     if (const std::string unobserved = unobserved_writes(s, c, to); !unobserved.empty()) {
@@ -238,10 +241,12 @@ DataLoss data_loss(const ServiceState& s, const ServiceContext& c, EndpointIndex
         add_sentence(text, unobserved);
         return loss(unknown, std::move(text));
     }
-    if (const auto risk = c.service.stateful ? rpo_guard(s, c, to) : std::nullopt) return loss(lag ? bounded : unknown, *risk);
+    if (const auto risk = c.service.stateful ? rpo_guard(s, c, to) : std::nullopt)
+        return loss(lag ? bounded : unknown, *risk);
     if (two_primaries) return {split_brain}; // The lag of the standby is no measure of that loss.
     if (lag && *lag < 1ms) return {none, "no data loss is expected: " + database + " had caught up"};
-    if (lag) return {bounded, database + " was " + brief(*lag) + " behind. A failover would lose these writes"};
+    if (lag)
+        return {bounded, database + " was " + brief(*lag) + " behind. A failover would lose these writes"};
     return {unknown, c.service.stateful ? "the replication lag of " + database + " is unknown" : ""};
 }
 

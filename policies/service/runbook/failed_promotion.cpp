@@ -2,8 +2,8 @@
 
 #include "config/sentence.hpp"
 #include "policies/report/alarms.hpp"
-#include "policies/service/refusals.hpp"
 #include "policies/service/endpoints.hpp"
+#include "policies/service/refusals.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/service.hpp"
 
@@ -114,8 +114,8 @@ std::optional<Alarm> failed_promotion_alarm(const ServiceState& s, const Service
     std::string text = "The database in " + site + " is the primary, but writes may fail there.";
     add_sentence(text, failed->error);
     add_sentence(text, how_to_complete(*failed, c));
-    const Offer end{"When writes work, end this alarm",
-                    command_text(Abort{c.service.title(), true}, s, c), true};
+    const Offer end{"When writes work, end this alarm", command_text(Abort{c.service.title(), true}, s, c),
+                    true};
     return make_alarm(AlarmId::promote_failed, {text, {end}}, failed->since, c.service.title(), site);
 }
 

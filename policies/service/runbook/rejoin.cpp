@@ -227,7 +227,8 @@ void run_rejoin(Turn& t) {
     if (a_standby(t, *site)) return end(t, "the database in " + t.s.rejoin->datacenter + " is a standby");
     if (!t.s.rejoin->failure.empty()) return; // not repeated: it waits for whoever mends it
     t.due(t.c.now.mono + looks_again_after);
-    if (!t.frozen && t.c.now.mono >= t.s.rejoin_hook.pause && answers(t, *site, t.c.now.at(t.s.rejoin->since)))
+    if (!t.frozen && t.c.now.mono >= t.s.rejoin_hook.pause &&
+        answers(t, *site, t.c.now.at(t.s.rejoin->since)))
         request_rejoin(t, *site);
 }
 

@@ -19,7 +19,8 @@ struct RejoinHook {
 void run_rejoin(Turn& t);
 void await_rejoin(Turn& t, const Switch& done); ///< of a switch that has come to its end
 Transition rejoin_ended(ServiceState& s, const Service& service, const HookResult& result, Now now);
-/// The rejoin that an operator has to run, because it has failed or is held, whichever node has it. Unset: there is none.
+/// The rejoin that an operator has to run, because it has failed or is held, whichever node has it. Unset:
+/// there is none.
 std::optional<Rejoin> stalled_rejoin(const ServiceState& s, const ServiceContext& c);
 /// The node that gets an operator's `rejoin`. Unset: this one.
 std::optional<NodeIndex> rejoin_runner(const ServiceState& s, const ServiceContext& c);

@@ -85,7 +85,8 @@ class Stage {
         go_on_with_peer();
         judge_waiting_anew();
         end_outdated_request();
-        if (!d_.running && !s_.frozen) c_.service.follows_primary() ? start_for_followed() : start_for_latched();
+        if (!d_.running && !s_.frozen)
+            c_.service.follows_primary() ? start_for_followed() : start_for_latched();
         if (!d_.running || drained_away()) return;
         prefer_most_advanced();
         replace_lost_target();
@@ -104,7 +105,8 @@ class Stage {
     /// if this node has only now started, or takes it over (L19).
     void review_held() {
         if (const auto when = takeover_due(c_)) due(*when);
-        if (const auto* left = left_behind(s_, c_); left && left->is.is_past_fence() && !freezes_only_this_node())
+        if (const auto* left = left_behind(s_, c_);
+            left && left->is.is_past_fence() && !freezes_only_this_node())
             take_over();
         if (!d_.running) return;
         Switch& w = *d_.running;

@@ -74,7 +74,8 @@ bool may_be_ours(const ServiceContext& c, EndpointIndex e) {
     for (const BoundCheck& b : c.bound[e].application)
         for (MemberSlot slot : b.members) {
             const Observation& last = c.members[slot].health.last;
-            const bool responds = last.outcome == Outcome::fail && last.answered() && last.reason != Reason::refused;
+            const bool responds =
+                last.outcome == Outcome::fail && last.answered() && last.reason != Reason::refused;
             if (last.perhaps_ours || (forced && responds)) return true;
         }
     return false;
@@ -346,7 +347,8 @@ Outage seen_outage(const ServiceState& s, const ServiceContext& c, std::span<con
     if (s.site.database_down && unreadable_member(c, e) && !database_fails(c, e)) return {};
     if (s.site.database_down) return database_down(s, c, claims[e]);
     // The site is watched before the services of a group are joined, so one of them may have recovered since.
-    const bool fails = s.endpoints[e].group.verdict == Readiness::unready || application_justifies_failover(c, e);
+    const bool fails =
+        s.endpoints[e].group.verdict == Readiness::unready || application_justifies_failover(c, e);
     if (claims[e].fresh && s.site.application_down && fails && !s.endpoints[e].excluded && !is_starting(s, c))
         return application_down(s, c, claims[e]);
     if (s.absence.critical && no_database_serves(c, e, true) && witness_of(c, e).text.empty())

@@ -1,6 +1,7 @@
-// L19: an override changes decisions, and never facts. Each scenario reads the pager and follows its commands.
-#include "tests/sim/cluster/three_locations.hpp"
+// L19: an override changes decisions, and never facts. Each scenario reads the pager and follows its
+// commands.
 #include "policies/report/service_outage.hpp"
+#include "tests/sim/cluster/three_locations.hpp"
 #include "tests/sim/offered.hpp"
 
 using namespace fairway;
@@ -26,7 +27,8 @@ class StatelessShop : public ClusterStory {
 };
 
 policies::CommandResult set_override(ClusterStory& s, OverrideKind kind, const std::string& site = "") {
-    const auto result = s.command("ns3", policies::SetOverride{.scope = {"", site}, .reason = "work", .force = true, .kind = kind});
+    const auto result = s.command(
+        "ns3", policies::SetOverride{.scope = {"", site}, .reason = "work", .force = true, .kind = kind});
     REQUIRE_MESSAGE(result.accepted, result.message);
     return result;
 }
@@ -48,7 +50,8 @@ template<class Deployment> std::string follow_first_offer(Deployment& s) {
 bool has_open_page(const ClusterStory& s) { return !s.report("ns3").pages.empty(); }
 
 bool any_line_has(const policies::CommandResult& result, const std::string& words) {
-    return std::ranges::any_of(result.details, [&](const std::string& line) { return mentions(line, words); });
+    return std::ranges::any_of(result.details,
+                               [&](const std::string& line) { return mentions(line, words); });
 }
 
 } // namespace
@@ -165,7 +168,8 @@ TEST_CASE("L19: under force up, only the database or the loss of the site starts
 }
 
 TEST_CASE("L19: excluding the primary's site starts no hook, and its page offers the failover") {
-    for (const OverrideKind kind : {OverrideKind::force_down, OverrideKind::drain, OverrideKind::maintenance}) {
+    for (const OverrideKind kind :
+         {OverrideKind::force_down, OverrideKind::drain, OverrideKind::maintenance}) {
         ThreeLocations s;
         s.target(web_east, saying::status(503));
         s.pager.runs(10s);
@@ -200,7 +204,10 @@ TEST_CASE("L19: a freeze of either service during the fence strands neither") {
         ThreeLocations s({}, sites(2, {{"api", keys}, {"shop", keys}}, with_references));
         s.kill("east");
         s.run_until_hooks("fence east");
-        REQUIRE(s.command("ns3", policies::SetOverride{.scope = {frozen + ".gtm.example.com"}, .reason = "release", .kind = OverrideKind::freeze}).accepted);
+        REQUIRE(s.command("ns3", policies::SetOverride{.scope = {frozen + ".gtm.example.com"},
+                                                       .reason = "release",
+                                                       .kind = OverrideKind::freeze})
+                    .accepted);
         s.pager.runs(2min);
         for (const std::string& node : s.running()) {
             CHECK(s.answers(node, "api") == "west");
@@ -210,7 +217,10 @@ TEST_CASE("L19: a freeze of either service during the fence strands neither") {
 }
 
 TEST_CASE("L19: a switch that a freeze holds before its fence is not called in progress") {
-    ThreeLocations s({}, sites(2, {{"shop", automatic.substr(0, automatic.size() - 2) + ", prepare: {exec: [/srv/prepare], timeout: 30s}}\n"}}, with_references));
+    ThreeLocations s({}, sites(2,
+                               {{"shop", automatic.substr(0, automatic.size() - 2) +
+                                             ", prepare: {exec: [/srv/prepare], timeout: 30s}}\n"}},
+                               with_references));
     s.runbook().programs[Hook::Step::prepare].takes = 10s;
     s.east().crash();
     s.run_until_hooks("prepare west");
@@ -272,7 +282,8 @@ TEST_CASE("L19: a freeze holds the rejoin, and the page offers it before the cla
 TEST_CASE("L18a: no dry run denies a loss if the old primary would keep running") {
     Drill s{sites(2, {{"shop", follow + "failover: approval\nhooks: {promote: {exec: [/srv/promote]}}\n"}})};
     s.runs(1min);
-    const auto preview = s.command(policies::Failover{.service = shop_title, .to = "west", .accept_two_primaries = true, .dry_run = true});
+    const auto preview = s.command(policies::Failover{
+        .service = shop_title, .to = "west", .accept_two_primaries = true, .dry_run = true});
     REQUIRE(preview.accepted);
     CHECK(any_line_has(preview, "split brain"));
     CHECK_FALSE(any_line_has(preview, "o data loss"));

@@ -48,8 +48,8 @@ void Pager::send(const std::string& node) {
     Sender& sender = known->second;
     if (now < sender.due) return;
     const policies::Report report = story_.report(node);
-    sender.ledger.update(report.alarms, report.at, daemon::incident_alerts(report),
-                         now >= sender.steady_from, report.muted);
+    sender.ledger.update(report.alarms, report.at, daemon::incident_alerts(report), now >= sender.steady_from,
+                         report.muted);
     if (cut_off.contains(node)) {
         sender.due = now + 1s;
         sender.steady_from = now + 11s;

@@ -15,7 +15,8 @@ constexpr Duration reads_status_every = 10s;
 constexpr unsigned most_readings = 12;
 
 bool is_frozen(Stage& stage, const Server& server) {
-    return std::ranges::count(stage.engine(server).overrides(), OverrideKind::freeze, &policies::Override::kind) > 0;
+    return std::ranges::count(stage.engine(server).overrides(), OverrideKind::freeze,
+                              &policies::Override::kind) > 0;
 }
 
 /// An operator can send the clients there, or promote its standby, without accepting a risk.
@@ -32,10 +33,12 @@ bool would_work(const Subject& s, std::size_t site) {
 /// Empty: no override keeps the clients from a working site.
 std::string held_outage(const Subject& s) {
     const bool is_plain = !s.service.group && !std::holds_alternative<Geo>(s.service.policy) &&
-                          s.drawn.yaml.find("weight: 0") == std::string::npos && !s.under({OverrideKind::weight});
+                          s.drawn.yaml.find("weight: 0") == std::string::npos &&
+                          !s.under({OverrideKind::weight});
     if (!is_plain || !clients_truly_fail(s)) return {};
     for (std::size_t site = 0; site < s.stage.setup.sites; ++site)
-        if (would_work(s, site) && (s.frozen() || s.excluded(site) || (s.served.servfail > 0 && s.excluded())))
+        if (would_work(s, site) &&
+            (s.frozen() || s.excluded(site) || (s.served.servfail > 0 && s.excluded())))
             return s.answers() + ", although " + site_names[site] + " works";
     return {};
 }
@@ -51,7 +54,8 @@ std::string held_split_brain(const Subject& s) {
 }
 
 /// Each reading ends with one command, as long as something is wrong.
-void read_status(Trial& trial, Server& server, const std::string& title, Moment expected_change, unsigned readings) {
+void read_status(Trial& trial, Server& server, const std::string& title, Moment expected_change,
+                 unsigned readings) {
     Stage& stage = trial.stage;
     if (stage.changed != expected_change || std::ranges::count(stage.running(), &server) == 0) return;
     for (const Subject& s : subjects_of(stage, server)) {
@@ -84,8 +88,10 @@ void Trial::follow_offer(Server& server, const std::string& line, bool must_be_a
 
 void give_lasting_override(Happening& h, Server& server) {
     using enum OverrideKind;
-    const OverrideKind kind = h.event.during ? one_of(h.random, {freeze, freeze, freeze, force_up, drain})
-                                             : one_of(h.random, {freeze, freeze, force_up, force_up, drain, maintenance, force_down});
+    const OverrideKind kind =
+        h.event.during
+            ? one_of(h.random, {freeze, freeze, freeze, force_up, drain})
+            : one_of(h.random, {freeze, freeze, force_up, force_up, drain, maintenance, force_down});
     const policies::Scope scope{h.random.chance(0.5) ? h.service.name() : "",
                                 kind == freeze ? "" : server.edition.name_of(h.site)};
     const std::string text = std::string(to_string(kind)) + " " + scope.to_string();
@@ -113,15 +119,18 @@ void fail_during_work(Happening& h, Server& server) {
     Stage& stage = h.stage;
     const policies::SetOverride set{.scope = {"", server.edition.name_of(h.site)},
                                     .reason = "work",
-                                    .kind = h.random.chance(0.5) ? OverrideKind::drain : OverrideKind::maintenance};
-    if (!stage.report(server).incidents.empty() || !h.trial.command(server, "take out " + h.site_name(), set).accepted)
+                                    .kind = h.random.chance(0.5) ? OverrideKind::drain
+                                                                 : OverrideKind::maintenance};
+    if (!stage.report(server).incidents.empty() ||
+        !h.trial.command(server, "take out " + h.site_name(), set).accepted)
         return;
     std::vector<std::string> targets;
     for (const DrawnService& s : stage.setup.services)
         targets.insert(targets.end(), s.places[h.site].targets.begin(), s.places[h.site].targets.end());
     const Sight says = one_of(h.random, {saying::refused(), saying::status(503), saying::nothing()});
     stage.after(40s, [&trial = h.trial, &stage, targets, says, lasts = h.event.lasts] {
-        if (!stage.report(*stage.running().front()).pages.empty()) return; // The drain itself has harmed a service.
+        if (!stage.report(*stage.running().front()).pages.empty())
+            return; // The drain itself has harmed a service.
         stage.note("the applications of the drained site fail");
         for (const std::string& name : targets) stage.target(name).says = says;
         stage.changed = stage.disturbed = stage.now();

@@ -199,7 +199,9 @@ class ScheduleDraw {
             return;
         }
         const Duration lasts = r_.between(4min, 5min);
-        Event& fault = add(one_of(r_, {site_loss, site_loss, application, application, application_everywhere, database}), 30s, 30s);
+        Event& fault = add(
+            one_of(r_, {site_loss, site_loss, application, application, application_everywhere, database}),
+            30s, 30s);
         fault.at_primary = r_.chance(0.8), fault.lasts = lasts;
         for (auto n = 1 + r_.below(2); n > 0; --n) {
             const Duration from = one_of<Duration>(r_, {0s, 0s, 32s, 45s, 100s});

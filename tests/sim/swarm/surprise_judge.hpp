@@ -1,4 +1,5 @@
-// No surprise: a preview that denies a loss is right, and `force up` keeps the hooks away from a working primary.
+// No surprise: a preview that denies a loss is right, and `force up` keeps the hooks away from a working
+// primary.
 #pragma once
 
 #include "tests/sim/swarm/judges.hpp"

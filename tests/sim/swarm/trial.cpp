@@ -105,7 +105,8 @@ void Trial::look() {
         if (report.doubt) stage.doubts.ended = now, next_audit_[server->name] = now + 5s;
         answers.audit(*server, report);
         hooks.audit(*server, report);
-        for (const Subject& s : subjects) previews.audit(s, report_of(report, s.title())), truths.audit(s, report);
+        for (const Subject& s : subjects)
+            previews.audit(s, report_of(report, s.title())), truths.audit(s, report);
     }
     hooks.look();
     pairs.look();

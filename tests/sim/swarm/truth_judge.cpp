@@ -30,7 +30,8 @@ bool clients_are_truly_served(const Subject& s) {
     if (s.served.servfail + s.served.nodata + s.served.fallback > 0 || s.served.sites.none()) return false;
     for (std::size_t site = 0; site < s.stage.setup.sites; ++site)
         if (s.served.sites[site] && !s.truth(site).healthy.holds) return false;
-    const bool needs_all = (s.drawn.database && s.stage.setup.synchronous) || s.drawn.yaml.find("strict") != std::string::npos;
+    const bool needs_all =
+        (s.drawn.database && s.stage.setup.synchronous) || s.drawn.yaml.find("strict") != std::string::npos;
     return has_one_primary(s) && (!needs_all || is_wholly_healthy(s));
 }
 
@@ -50,7 +51,8 @@ policies::ClientView view_of(const Subject& s) {
 
 bool clients_truly_fail(const Subject& s) {
     for (std::size_t site = 0; site < s.stage.setup.sites; ++site)
-        if (s.served.chosen[site] > 0 && s.truth(site).dead.holds && s.drawn.places[site].checked) return true;
+        if (s.served.chosen[site] > 0 && s.truth(site).dead.holds && s.drawn.places[site].checked)
+            return true;
     // Resolvers skip a node of a pair that abstains.
     return s.served.servfail > 0.999 && !(s.stage.setup.pair && s.drawn.follows);
 }
@@ -58,13 +60,15 @@ bool clients_truly_fail(const Subject& s) {
 bool is_settled(const Subject& s) {
     const Stage& stage = s.stage;
     const Moment now = stage.now();
-    if (now - stage.changed < quiet_minute || s.served.undecided || now - s.served.at < quiet_minute) return false;
+    if (now - stage.changed < quiet_minute || s.served.undecided || now - s.served.at < quiet_minute)
+        return false;
     for (std::size_t site = 0; site < stage.setup.sites; ++site) {
         const Truth& t = s.truth(site);
-        if (now - std::max({t.healthy.changed, t.dead.changed, t.primary.changed}) < quiet_minute) return false;
+        if (now - std::max({t.healthy.changed, t.dead.changed, t.primary.changed}) < quiet_minute)
+            return false;
     }
-    for (const Period* p : {&stage.probe_errors, &stage.views_differ, &stage.drills, &stage.doubts, &stage.isolations,
-                            &stage.site_link_faults, &stage.name_changes})
+    for (const Period* p : {&stage.probe_errors, &stage.views_differ, &stage.drills, &stage.doubts,
+                            &stage.isolations, &stage.site_link_faults, &stage.name_changes})
         if (p->within(now, quiet_minute)) return false;
     // A name that cannot be resolved, or an address of one family, is no verdict of a check.
     const auto has_addresses = [](const Place& p) { return p.source == Place::Source::addresses; };
@@ -75,11 +79,13 @@ bool is_settled(const Subject& s) {
 void TruthJudge::note(Tracker& tracker, const policies::OutageTracker::Changes& changes) {
     for (const policies::ServiceOutage& o : changes)
         if (o.end == policies::ServiceOutage::End::open) tracker.open[o.service] = o.began;
-        else if (tracker.open.contains(o.service) && tracker.open[o.service] <= o.ended) tracker.open.erase(o.service);
+        else if (tracker.open.contains(o.service) && tracker.open[o.service] <= o.ended)
+            tracker.open.erase(o.service);
 }
 
 void TruthJudge::published(const Subject& s) {
-    if (!stage_.story.controller(s.server.name)) return; // The first plans come before the process has started.
+    if (!stage_.story.controller(s.server.name))
+        return; // The first plans come before the process has started.
     Tracker& tracker = trackers_[s.server.name];
     note(tracker, tracker.outages.published(view_of(s), stage_.story.clock(s.server.name)));
 }
@@ -126,8 +132,10 @@ void TruthJudge::judge_facts(const Subject& s, const policies::Report& report) {
         using enum policies::Override::Kind;
         const bool overridden = s.under({force_down, maintenance, drain, force_up}, site) != nullptr;
         const bool fails = t.application_fails.holds || !stage_.story.world().site(site_names[site]).alive;
-        // A site without weight has an alarm of its own, and the application of a cold standby may be stopped.
-        if (!fails || s.drawn.cold || !(overridden || s.served.sites[site]) || !s.drawn.places[site].checked) continue;
+        // A site without weight has an alarm of its own, and the application of a cold standby may be
+        // stopped.
+        if (!fails || s.drawn.cold || !(overridden || s.served.sites[site]) || !s.drawn.places[site].checked)
+            continue;
         if (overridden) ++stage_.counts["Same facts: a site fails under an override"];
         if (!named)
             stage_.violated("Same facts", "no alarm of " + s.server.name + " names the failure of " +
@@ -154,7 +162,8 @@ void TruthJudge::judge_downtime(const Subject& s, bool served) {
     const Duration lasted = stage_.now() - failing.changed;
     if (!stage_.has_stepped_clock && stage_.sees_clearly(s.server, lasted) &&
         stage_.changed <= failing.changed + 1s && counted + stage_.setup.detection() + verdict_slack < lasted)
-        stage_.violated("Downtime", s.answers() + ", and only " + brief(counted) + " of " + brief(lasted) + " count");
+        stage_.violated("Downtime",
+                        s.answers() + ", and only " + brief(counted) + " of " + brief(lasted) + " count");
 }
 
 } // namespace fairway::sim::swarm

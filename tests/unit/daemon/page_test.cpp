@@ -331,7 +331,8 @@ TEST_CASE("the page tells an automatic failover from an outage that needs an ope
     group_incidents(r);
     const auto shows = [&](std::string_view text) { return times(page::overview({r, "ns1"}, {}), text) > 0; };
     r.services[0].coming_failover = ComingFailover{"west", r.at.mono + 30s};
-    CHECK(shows("<h1>Clients of shop.test are failing. An automatic failover to west starts at 01:00:30 UTC"));
+    CHECK(
+        shows("<h1>Clients of shop.test are failing. An automatic failover to west starts at 01:00:30 UTC"));
     CHECK_FALSE(shows("Needs an operator"));
     r.services[0].coming_failover.reset();
     r.services[0].running = Switch{.from = "east", .to = "west"};
@@ -345,7 +346,8 @@ TEST_CASE("the page tells an automatic failover from an outage that needs an ope
 TEST_CASE("the recent events have one entry for an incident and for a command, and none for a check") {
     const Report r;
     page::Facts facts{r, "ns1"};
-    const auto line = [](JournalEntry::Kind kind, const char* what, const char* record, const char* result = "") {
+    const auto line = [](JournalEntry::Kind kind, const char* what, const char* record,
+                         const char* result = "") {
         return JournalLine{.entry = {.kind = kind, .what = what, .record = record, .result = result}};
     };
     using enum JournalEntry::Kind;
@@ -353,7 +355,8 @@ TEST_CASE("the recent events have one entry for an incident and for a command, a
                      line(command, "drain", R"({"dry_run": true})", R"({"accepted": true})"),
                      line(transition, "member-down", R"({"reason": "refused"})")};
     facts.incidents = {
-        line(incident, "ended", R"({"uid": "1", "severity": "critical", "ended": "2027-01-04T10:05:00.000Z"})"),
+        line(incident, "ended",
+             R"({"uid": "1", "severity": "critical", "ended": "2027-01-04T10:05:00.000Z"})"),
         line(incident, "changed", R"({"uid": "1", "severity": "critical", "text": "East is recovering."})"),
         line(incident, "began", R"({"uid": "1", "severity": "warning", "text": "East is down."})"),
         line(incident, "began", R"({"uid": "2", "severity": "info", "planned": true, "text": "Drained."})")};
