@@ -7,6 +7,7 @@
 #include "policies/service/ranking.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/working.hpp"
+#include "policies/timeouts.hpp"
 
 #include <algorithm>
 
@@ -111,10 +112,6 @@ void end_damping(Turn& t, EndpointIndex e) {
     t.due(t.c.now.mono + 1ms);
 }
 
-/// The nodes connect one by one, and their votes follow. A failure that outlasts that has the majority's
-/// consent.
-constexpr Duration votes_arrive_within = 5s;
-
 /// With three or more locations, an outage counts only for the node that has seen it without a majority
 /// (L27).
 void review_lone_outage(Turn& t, EndpointIndex e) {
@@ -123,9 +120,9 @@ void review_lone_outage(Turn& t, EndpointIndex e) {
     const auto connected =
         has_third_location && t.c.votes->hears_most_places() ? t.c.votes->majority_since : std::nullopt;
     if (state.work.verdict == Readiness::unready) {
-        const bool is_agreed = connected && t.c.now.mono >= *connected + votes_arrive_within;
+        const bool is_agreed = connected && t.c.now.mono >= *connected + majority_counts_after;
         state.delays.is_lone = has_third_location && !is_agreed;
-        if (connected && !is_agreed) t.due(*connected + votes_arrive_within);
+        if (connected && !is_agreed) t.due(*connected + majority_counts_after);
     } else if (state.delays.is_lone && state.work.verdict == Readiness::ready &&
                (connected || !has_third_location)) {
         state.delays.is_lone = false;

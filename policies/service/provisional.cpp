@@ -2,6 +2,7 @@
 
 #include "policies/service/lone_move.hpp"
 #include "policies/service/runbook/quorum.hpp"
+#include "policies/timeouts.hpp"
 
 namespace fairway::policies {
 
@@ -20,6 +21,12 @@ bool is_left_by_all(const ServiceState& s, const ServiceContext& c, EndpointInde
         return !order || !order->this_node;
     }
     if (is_stateless_in_pair(c) && !peer_knows_failure(c, from)) return false;
+    // The nodes connect one by one. Until the third has, this node's timeouts may still outvote the site's
+    // own node.
+    const auto& connected = c.votes->majority_since;
+    const bool is_connecting =
+        c.votes->places.nodes.size() >= 3 && connected && c.now.mono - *connected < majority_counts_after;
+    if (is_connecting && disputing_nodes(c, from) != 0) return false;
     return c.votes->hears_most_places() && lacks_quorum(c, from, Loss::target).empty();
 }
 

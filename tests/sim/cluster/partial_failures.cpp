@@ -95,6 +95,21 @@ TEST_CASE("L27: what a node has seen alone damps no site") {
             CHECK(s.report(node).services[0].endpoints[site].since < s.clock(node).mono - (s.now() - begin));
 }
 
+TEST_CASE("L27: a node that connects to the others one by one moves no latch for them") {
+    for (const auto& [first, second] : {std::pair("east", "west"), std::pair("west", "east")}) {
+        ClusterStory s{sites(2, {{"www", ordered("east, west")}}, with_references), three_nodes};
+        s.without_invariants();
+        s.runs(1min);
+        for (const char* site : {"east", "west"}) s.cut("eu", site);
+        s.runs(25s);
+        s.mend("eu", first);
+        s.runs(3s);
+        s.mend("eu", second);
+        s.runs(1min);
+        for (const char* node : {"ns1", "ns2", "ns3"}) CHECK(s.answers(node, "www") == "east");
+    }
+}
+
 TEST_CASE("L5: damping takes two minutes only if every outage was brief") {
     for (const auto& [first, second] : {std::pair(4s, 4s), std::pair(20s, 4s), std::pair(4s, 20s)}) {
         WebPair s(weighted);
