@@ -21,7 +21,8 @@ std::optional<Instant> member_failing_since(const MemberHealth& h) {
     const auto fails = [](Readiness verdict, const Run& own) {
         return verdict == Readiness::unready && (own.passes == 0 || own.verdict == Readiness::ready);
     };
-    if (fails(h.verdict(), h.works)) return h.first_failed.value_or(h.since());
+    const bool only_waits = h.shared && h.shared->recovers;
+    if (fails(h.verdict(), h.works) && !only_waits) return h.first_failed.value_or(h.since());
     if (fails(h.met(), h.meets)) return h.meets.fails > 0 ? h.meets.begin : h.since();
     return std::nullopt;
 }
