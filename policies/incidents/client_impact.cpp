@@ -32,18 +32,6 @@ bool is_part_of_switchover(const Report& r, const Alarm& a, const ServiceReport&
     return r.at.wall_at(a.since) - moved.last_switch->at < tolerated_outage;
 }
 
-/// The fence of this datacenter has just been undone, and its targets pass, though not yet `rise` times.
-bool recovers_from_rollback(const Report& r, const ServiceReport& s, const std::string& datacenter) {
-    const auto& end = switching(r, s).last_switch;
-    if (!end || end->done || !end->fence_begun || end->from != datacenter) return false;
-    const auto still_fails = [&](const MemberReport& m) {
-        const bool is_healthy = m.verdict == Readiness::ready && m.requirements != Readiness::unready;
-        return m.datacenter == datacenter && !is_healthy && !m.recovers &&
-               std::ranges::count(m.services, s.name) > 0;
-    };
-    return r.at.wall - end->at < 30s && std::ranges::none_of(r.members, still_fails);
-}
-
 } // namespace
 
 Impact impact_of(const ServiceReport& s, bool has_harmful_alarm) {
@@ -55,7 +43,6 @@ Impact impact_of(const ServiceReport& s, bool has_harmful_alarm) {
 bool clients_fail(const Report& r, const Alarm& a, const ServiceReport& s) {
     if (!a.harms_clients || s.minority_view) return false;
     if (!is_of_class(a, alarm_class::outage)) {
-        if (recovers_from_rollback(r, s, a.datacenter)) return false;
         // Unless something holds the answer, a failover is about to remove the site.
         const auto e = std::ranges::find(s.endpoints, a.datacenter, &EndpointReport::datacenter);
         const bool held =

@@ -4,6 +4,8 @@
 #include "policies/service/roles.hpp"
 #include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/fault.hpp"
+#include "policies/service/runbook/followers.hpp"
+#include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/standbys.hpp"
 
 #include <algorithm>
@@ -75,6 +77,15 @@ std::optional<ClientFailure> failure_for_clients(const ServiceState& s, const Se
                          database};
 }
 
+/// The fence of this datacenter has just been undone, which explains its outage.
+static bool was_rolled_back(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    return std::ranges::any_of(initiators_of(s, c), [&](const ServiceState* mover) {
+        const auto& end = mover->history.last;
+        return end && !end->done && end->fence_begun && end->from == c.datacenter(e) &&
+               c.now.wall - end->at < 30s;
+    });
+}
+
 /// The site is unhealthy, and single passes since then prove no recovery.
 static bool has_yet_to_rise(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     const auto passes = [&](Measure measure) {
@@ -83,7 +94,7 @@ static bool has_yet_to_rise(const ServiceState& s, const ServiceContext& c, Endp
     };
     const auto is_down = [](const MemberState& m) { return m.health.verdict() == Readiness::unready; };
     return s.endpoints[e].observed.readiness == Readiness::unready && c.any_needed_member(e, is_down) &&
-           !(passes(Measure::risen) && passes(Measure::recovering));
+           !(passes(Measure::recovering) && (passes(Measure::risen) || was_rolled_back(s, c, e)));
 }
 
 bool fails_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
