@@ -125,7 +125,7 @@ class Stage {
     Period probe_errors; ///< a database tells Fairway less than the truth
     Period views_differ; ///< a path or a check of one node is broken
     Fact pair_linked;
-    bool has_stepped_clock = false; ///< Its trackers of outages are not told, unlike those of the daemon.
+    bool has_stepped_clock = false; ///< The judge of downtime compares times of the wall clock.
     Period site_link_faults; ///< both links between two sites
     Period public_link_faults, public_uplink_faults, private_link_faults, power_switch_faults;
     Period hook_faults, etcd_faults, isolations, drills, freezes, doubts, name_changes;

@@ -70,6 +70,9 @@ bool is_settled(const Subject& s) {
     for (const Period* p : {&stage.probe_errors, &stage.views_differ, &stage.drills, &stage.doubts,
                             &stage.isolations, &stage.site_link_faults, &stage.name_changes})
         if (p->within(now, quiet_minute)) return false;
+    // In a pair, a site that one node does not reach looks dead from outside to both (L30).
+    const auto is_blind = [&](const auto& other) { return other.second.blind.within(now, quiet_minute); };
+    if (stage.setup.pair && std::ranges::any_of(stage.servers, is_blind)) return false;
     // A name that cannot be resolved, or an address of one family, is no verdict of a check.
     const auto has_addresses = [](const Place& p) { return p.source == Place::Source::addresses; };
     return stage.sees_clearly(s.server, quiet_minute) && !s.service.family &&
@@ -103,7 +106,7 @@ void TruthJudge::audit(const Subject& s, const policies::Report& report) {
     const bool served = clients_are_truly_served(s);
     if (served) judge_calm(s, report_of(report, s.title()));
     judge_facts(s, report);
-    judge_downtime(s, served);
+    if (!stage_.has_stepped_clock) judge_downtime(s, served);
 }
 
 void TruthJudge::judge_calm(const Subject& s, const policies::ServiceReport& r) {
@@ -160,8 +163,8 @@ void TruthJudge::judge_downtime(const Subject& s, bool served) {
     if (outage == open.end()) return stage_.violated("Downtime", s.answers() + ", and that is no downtime");
     const Duration counted = stage_.story.clock(s.server.name).wall - outage->second;
     const Duration lasted = stage_.now() - failing.changed;
-    if (!stage_.has_stepped_clock && stage_.sees_clearly(s.server, lasted) &&
-        stage_.changed <= failing.changed + 1s && counted + stage_.setup.detection() + verdict_slack < lasted)
+    if (stage_.sees_clearly(s.server, lasted) && stage_.changed <= failing.changed + 1s &&
+        counted + stage_.setup.detection() + verdict_slack < lasted)
         stage_.violated("Downtime",
                         s.answers() + ", and only " + brief(counted) + " of " + brief(lasted) + " count");
 }

@@ -74,6 +74,7 @@ void compare_with(const Trial& world, Twin twin, Random& random, const Tamper& t
         stage.after(random.between(20s, 5min), [&stage, node = random.below(stage.setup.nodes.size()),
                                                 ahead = random.chance(0.5)] {
             stage.note("a clock is stepped");
+            stage.has_stepped_clock = true;
             stage.story.step_clock(stage.setup.nodes[node].node, (ahead ? 24h : -24h) * 3654); // whole weeks
         });
     if (tamper) tamper(trial, twin);
