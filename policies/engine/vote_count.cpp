@@ -126,6 +126,11 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     }
     if (t.pass != 0 && m.health.standing_error->restored) m.health.standing_error.edit().restored = false;
     const Readiness expected = tally(after_hold_down(poll.casts), true).verdict;
+    // Self-doubt stops this node's count of failures, so only the others can show that the recovery has
+    // ended.
+    const bool has_relapsed =
+        m.health.held && m.health.works.verdict == Readiness::unready && expected == Readiness::unready;
+    if (has_relapsed && std::exchange(m.health.works.risen, false)) mark(m);
     const bool stays = votes.cluster.pair && expected == Readiness::undecided && before.recovers;
     next.recovers = next.works == Readiness::unready && !m.health.last.about_us() && !inherits &&
                     (expected == Readiness::ready || stays);
