@@ -202,7 +202,11 @@ void end_absence(PrimaryPresence& d, const ServiceState& s, const ServiceContext
 
 /// The nodes of a cluster agree on a verdict, but no verdict changes if a primary is lost again during its
 /// hold-down. Then they count from the last claim that any of them saw (L14).
-Instant start_of_hold(const ServiceContext& c, EndpointIndex e) {
+Instant start_of_hold(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    // A node that has got the service since the fence counts from that, like the others.
+    const Switch* w = moving_switch(s, c);
+    if (w && w->fence.done() && w->from == c.datacenter(e) && c.now.at(w->fence.ended) < s.born)
+        return std::max(c.now.at(w->fence.ended), c.now.mono - c.service.no_primary_hold);
     const MemberState* last = nullptr;
     c.each_stateful(e, [&](const MemberState& m) {
         if (!last || m.health.claim.claimed > last->health.claim.claimed) last = &m;
@@ -244,7 +248,7 @@ PrimaryPresence judge_presence(const ServiceState& s, const ServiceContext& c,
         end_absence(d, s, c, blind, site);
         return d;
     }
-    if (!d.unclaimed_since) d.unclaimed_since = site ? start_of_hold(c, site->endpoint) : c.now.mono;
+    if (!d.unclaimed_since) d.unclaimed_since = site ? start_of_hold(s, c, site->endpoint) : c.now.mono;
     const bool idle = site && site->fresh &&
                       !site->serves && // it reports that it is primary, and serves nobody
                       s.endpoints[site->endpoint].assessment.stateful == Readiness::unready;
