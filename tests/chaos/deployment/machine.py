@@ -19,6 +19,7 @@ from . import packages
 
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
 FOLDER = "/root/deployment"  # the operator's copy of the deployment, on each machine
+DOMAIN = "example.com"  # of the host names, so that nothing can rely on a short one
 ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8"}
 # The host's services and identity, and programs that would take the place of the package's.
 HOST_STATE = ("etc/systemd/system/*", "etc/rc?.d/*", "etc/fstab", "etc/hostname", "etc/hosts", "etc/machine-id", "etc/resolv.conf", "var/log/journal/*",
@@ -94,8 +95,8 @@ class Machine:
         """With an empty one. The machine is off."""
         identity = uuid.uuid4().hex
         self.root = _overlay(self.image.directory / f"{self.name}-{identity}", self.image.layers)
-        (self.root / "etc/hostname").write_text(f"{self.name}\n")
-        (self.root / "etc/hosts").write_text(f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
+        (self.root / "etc/hostname").write_text(f"{self.name}.{DOMAIN}\n")
+        (self.root / "etc/hosts").write_text(f"127.0.0.1 localhost\n127.0.1.1 {self.name}.{DOMAIN} {self.name}\n")
         (self.root / "etc/machine-id").write_text(f"{identity}\n")
 
     def boot(self) -> None:

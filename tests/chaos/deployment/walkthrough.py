@@ -40,7 +40,6 @@ class Walkthrough(Scenario):
 
     def run(self) -> tuple[History, list[Violation]]:
         try:
-            self._qualify_host_names()
             self._install()
             self._exercise()
         except Stuck:
@@ -50,12 +49,6 @@ class Walkthrough(Scenario):
             for machine in self.world.machines.values():
                 machine.save_logs()
         return self.history.snapshot(), self.violations
-
-    def _qualify_host_names(self) -> None:
-        """The other scenarios install on machines with short names."""
-        for name, machine in self.world.machines.items():
-            (machine.root / "etc/hostname").write_text(f"{name}.example.com\n")
-            (machine.root / "etc/hosts").write_text(f"127.0.0.1 localhost\n127.0.1.1 {name}.example.com {name}\n")
 
     def _exercise(self) -> None:
         self._await_standby("west")

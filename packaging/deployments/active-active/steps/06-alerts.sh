@@ -1,6 +1,7 @@
 # Run as root on: ns1 ns2 ns3
-node=$(grep "^$(hostname -s) " machines) # fails if this host is not listed
-sed "s/OWN_ADDRESS/${node##* }/g" files/name-servers/etc/default/prometheus-alertmanager > /etc/default/prometheus-alertmanager
+. ./this-machine.sh
+this_machine files/name-servers/etc/default/prometheus-alertmanager
+sed "s/OWN_ADDRESS/$address/g" files/name-servers/etc/default/prometheus-alertmanager > /etc/default/prometheus-alertmanager
 sed 's|http://127.0.0.1:9099/|PAGER_URL_SECRET|' /usr/share/fairway/alertmanager.yml |
     install -m 640 -g prometheus /dev/stdin /etc/prometheus/alertmanager.yml
 install -D -m 644 -t /etc/systemd/system/prometheus-alertmanager.service.d /usr/share/fairway/late-address.conf

@@ -1,9 +1,10 @@
 # Run as root on: ceph1 ceph2
+. ./this-machine.sh
+this_machine
 apt install ceph-mon ceph-mgr ceph-osd
 for daemon in mon mgr osd; do
     install -D -m 644 -t "/etc/systemd/system/ceph-$daemon@.service.d" files/clusters/etc/systemd/system/ceph-mon@.service.d/late-address.conf
 done
-name=$(hostname -s)
 install -m 644 "files/$name/etc/ceph/ceph.conf" /etc/ceph/
 echo "fsid = $(cat /proc/sys/kernel/random/uuid)" >> /etc/ceph/ceph.conf
 ceph-authtool --create-keyring /etc/ceph/ceph.client.admin.keyring --gen-key -n client.admin \

@@ -1,5 +1,7 @@
 # Run as root on: ceph1 ceph2
-case $(hostname -s) in ceph1) site=east server=db1 ;; ceph2) site=west server=db2 ;; esac
+. ./this-machine.sh
+this_machine
+case $name in ceph1) site=east server=db1 ;; ceph2) site=west server=db2 ;; esac
 rbd mirror pool enable --site-name "$site" rbd image
 # The manager's module may still be starting.
 timeout 120 sh -c 'until rbd mirror snapshot schedule add --pool rbd 1m; do sleep 2; done'
