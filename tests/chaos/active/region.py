@@ -35,7 +35,7 @@ class Region:
 
     def send(self, site: str, statement: str) -> None:
         address = self.layout.applications[site].addresses[0]
-        with inside(self.machine), contextlib.closing(HttpsSession(address, self.layout.service, self.trust)) as session:
+        with inside(self.machine), contextlib.closing(HttpsSession(address, self.layout.application_name, self.trust)) as session:
             session.query(statement)
 
     def gets_nearest_site(self) -> bool:

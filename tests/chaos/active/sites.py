@@ -36,8 +36,8 @@ class Sites:
         self.layout = world.layout
         self.names = self.layout.sites
         self.members = {site: self.layout.databases[site][0].name for site in self.names}
-        pki.certificate(world.directory, self.layout.service)
-        tls = pki.server_context(world.directory, self.layout.service)
+        pki.certificate(world.directory, self.layout.application_name)
+        tls = pki.server_context(world.directory, self.layout.application_name)
         self.applications = {site: Application(self.layout, site, world.secrets["APPLICATION_PASSWORD"], tls) for site in self.names}
         self.regions: list[Region] = []
 

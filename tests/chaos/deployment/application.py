@@ -28,7 +28,7 @@ class Applications:
 
     def __init__(self, layout: Layout, login: Login | None, password: str, certificates: pathlib.Path, history: History) -> None:
         self.layout, self.login, self.password, self.history = layout, login, password, history
-        self.name = layout.health_check.get("host", layout.service)
+        self.name = layout.application_name
         pki.certificate(certificates, self.name)
         self.trust = ssl.create_default_context(cafile=certificates / "ca.pem")
         for site, host in layout.applications.items():

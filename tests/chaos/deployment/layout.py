@@ -101,5 +101,10 @@ class Layout:
     def health_check(self) -> dict[str, Any]:
         return self.configuration["checks"][self.settings["application"]]
 
+    @property
+    def application_name(self) -> str:
+        """The name in the application's certificate."""
+        return self.health_check.get("host", self.service)
+
     def site_at(self, addresses: list[str]) -> tuple[str, ...]:
         return tuple(site for site, host in self.applications.items() if set(host.addresses) & set(addresses))

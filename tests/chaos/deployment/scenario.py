@@ -4,7 +4,6 @@ The operator does what the guides say: docs/postgresql.md from "Verify" to "When
 """
 
 import contextlib
-import json
 import math
 import pathlib
 import random
@@ -134,9 +133,7 @@ class Scenario:
         """The deployment's file, with the changes of this run. A second service copies the first, which ends the file."""
         text = (self.layout.folder / CONFIGURATION).read_text()
         if self._second_service:
-            check = json.dumps(self.layout.health_check | {"host": self.layout.service})  # the application's certificate has only that name
-            copy = text.partition(f"  {self.layout.service}:\n")[2].replace(f"application: {self.layout.settings['application']}", "application: second")
-            text = text.replace("\nchecks:\n", f"\nchecks:\n  second: {check}\n") + f"  {self._second_service}:\n{copy}"
+            text += f"  {self._second_service}:\n" + text.partition(f"  {self.layout.service}:\n")[2]
         return text.replace("failover: approval", "failover: automatic") if self.automatic and not self.layout.automatic_steps else text
 
     def _install(self) -> None:
