@@ -51,7 +51,7 @@ install_subdir('examples', install_dir: doc)
 install_subdir('recipes', install_dir: doc)
 install_subdir('../docs', install_dir: doc)
 
-shared_hooks = ['shared.sh', 'cut_off.sh', 'on_machine.sh', 'remote_call.sh', 'read_settings.sh', 'jobs.sh', 'agents.sh',
+shared_hooks = ['shared.sh', 'cut_off.sh', 'on_machine.sh', 'remote_call.sh', 'read_settings.sh', 'jobs.sh', 'agents.sh', 'commands.sh',
   'fence_driver.sh', 'test-fence.sh', 'fence_test_daemon.sh', 'fence_test_machines.sh', 'fence_test_power.sh', 'fence_test_status.jq']
 # The hooks are programs. The examples have them too, with the settings, as whole files: older instructions copy such a folder to /etc.
 foreach product : ['postgresql', 'patroni', 'mysql']

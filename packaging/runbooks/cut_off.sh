@@ -39,7 +39,7 @@ warn_of_race_check() { # NUMBER
     [[ /${agent_program[$1]} == */fence_aws ]] || return 0
     if [[ $(effective_options "$1") == *skip_race_check=1* ]] && grep -qs skip_race_check "$(agent_path "$1")"; then return 0; fi
     echo "FAIRWAY_WARNING=$(agent_title "$1") stops nothing from outside that machine's region without skip_race_check=1," \
-        "which the agent of Debian 12 lacks. Use a cut_off, or a newer agent with that option."
+        "which the agent of Debian 12 lacks. Use the example fence-ec2, or a newer agent with that option."
 }
 
 # Warns of each agent that does not work. Fails unless every machine has a working one outside its site, and then sets $lack.
@@ -66,6 +66,11 @@ inspect_agents() { # SITE
     [[ ! $uncovered ]]
 }
 
+warn_of_untried_cut_off() {
+    echo "FAIRWAY_WARNING=Only cut_off can fence a lost machine in $from, and preflight cannot try it. Try it on the standby, or add a" \
+        "fence agent that works from outside."
+}
+
 report_cut_off() {
     local ambiguous
     # shellcheck disable=SC2046 # lists of numbers
@@ -77,8 +82,11 @@ report_cut_off() {
         inspect_agents "$from" || true
         echo "FAIRWAY_CANNOT_FENCE=$(describe_ambiguity "${ambiguous[0]}")"
     elif [[ $(agents_of "$from") ]]; then
-        inspect_agents "$from" || (cut_off_is_usable) || echo "FAIRWAY_CANNOT_FENCE=$lack"
+        inspect_agents "$from" && return
+        if (cut_off_is_usable); then warn_of_untried_cut_off; else echo "FAIRWAY_CANNOT_FENCE=$lack"; fi
+    elif cut_off_is_usable; then
+        warn_of_untried_cut_off
     else
-        cut_off_is_usable || echo "FAIRWAY_CANNOT_FENCE=$lack, and there is no fence_agent for $from"
+        echo "FAIRWAY_CANNOT_FENCE=$lack, and there is no fence_agent for $from"
     fi
 }

@@ -11,7 +11,7 @@ import time
 from fence_scripted_agents import AGENT, FAILS, HANGS, WORKS, ScriptedAgents
 from world import Lab, check, equal, story, tell, wait_until
 
-from lab.manual import Page
+from lab.ec2_client import install_ec2_agent
 from lab.runbook import Runbook
 
 POWERED_OFF, ORDERED = "FAIRWAY_POWERED_OFF=east\n", "FAIRWAY_POWER_OFF_ORDERED=east\n"
@@ -147,13 +147,38 @@ def _(w: World) -> None:
         equal("skip_race_check" in output, not (knows and uses), f"a warning in {output}")
 
 
-@story("the manual's cut_off for EC2 succeeds only for a stopped or terminated instance")
+@story("preflight warns, and keeps readiness, if only cut_off can fence a lost machine")
 def _(w: World) -> None:
-    example = "\n".join(Page("hooks.md").commands("Amazon EC2")).replace("aws ", "mock ").replace("sleep 3", "true")
-    for final in ("stopped", "terminated"):
-        mock = f"""mock() {{ cd {w.state}; [[ $2 == describe* ]] || {{ echo "$3 0" >>orders; return 1; }}
-                   case $(wc -l <orders) in 1) return 1 ;; 2) echo stopping ;; 3) ;; *) echo {final} ;; esac; }}\n"""
-        equal(len(w.fence(mock + example)["--force"]), 4, "forced stops")
+    outside, failing = w.agent("a", WORKS), w.agent("a", WORKS, more="query=false")
+    for agents, warns in (("", True), (outside.replace(" outside", ""), True), (failing, True), (outside, False)):
+        output = w.preflight(agents + w.cut_off("true"))
+        equal("FAIRWAY_WARNING=Only cut_off can fence a lost machine in east" in output, warns, f"a warning in {output}")
+        check("CANNOT_FENCE" not in output and not w.orders(), output)
+        check("Only cut_off" not in w.preflight(agents), "a warning without a cut_off")
+
+
+def ec2_agent(w: World, behavior: str) -> str:
+    options = w.directory / "ec2.conf"
+    options.write_text("region=test-1\nplug=i-1")
+    return f"fence_agent east db1 {install_ec2_agent(w.directory, 'cd state; ' + behavior)} {options} outside\n"
+
+
+@story("the agent for EC2 reports only a stopped or terminated instance as off, and preflight finds a client that fails")
+def _(w: World) -> None:
+    for state in ("pending", "running", "stopping", "shutting-down"):
+        check("FAIRWAY_" not in w.preflight(ec2_agent(w, f"echo {state}")), f"a marker for {state}")
+    for behavior, says in (("echo stopped", "as off"), ("echo terminated", "as off"), ("true", "i-1 is unknown"),
+                           ("echo stopped; echo AuthFailure >&2; exit 2", "AuthFailure"), ("/nonexistent", "No such file")):
+        output = w.preflight(ec2_agent(w, behavior))
+        check("FAIRWAY_CANNOT_FENCE=" in output and says in output, output)
+
+
+@story("the fence repeats a rejected stop of EC2, and waits while the instance is stopping")
+def _(w: World) -> None:
+    behavior = """[[ $call == describe ]] || { echo "$call 0" >>orders; ! mkdir once; exit; }
+                  if (($(wc -l <orders) < 2)); then echo running; elif mkdir seen 2>/dev/null; then echo stopping; else echo stopped; fi"""
+    equal(w.fence(ec2_agent(w, behavior)), {"stop": [0, 0]}, "orders")
+    w.fence(ec2_agent(w, "echo stopping"), 1, "i-1 is still stopping", seconds=35)
 
 
 @story("the code of a settings file sees its own variables and functions, whatever their names")

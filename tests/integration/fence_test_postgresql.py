@@ -12,6 +12,7 @@ import hooks_postgresql_world
 from fence_test_world import Bench, service
 from world import SHOP, Lab, check, equal, story, tell, wait_until
 
+from lab.ec2_client import install_ec2_agent
 from lab.runbook import Runbook
 
 WORKS = "Every fence agent of west works"
@@ -44,6 +45,16 @@ def _(w: World) -> None:
     check("echo action=on" in output, output)
     w.end(w.begin(agents, "shop west", "west\n"), 0, WORKS, "west", "west")
     check(w.west.streams_from(w.east), "west does not stream")
+
+
+@story("the agent for EC2 switches the standby off and on")
+def _(w: World) -> None:
+    agent = install_ec2_agent(w.devices, """case $call in
+        stop) [[ -e off-$plug ]] || touch "order-off-$plug" ;;
+        start) [[ ! -e off-$plug ]] || touch "order-on-$plug" ;;
+        describe) if [[ -e off-$plug ]]; then echo stopped; else echo running; fi ;;
+        esac""")
+    w.run(w.agent("west db2", "west", "region=test-1").replace(str(w.devices / "agent"), str(agent)), 0, WORKS, "west")
 
 
 @story("it refuses wrong arguments, the primary, an ambiguous agent, and a freeze")

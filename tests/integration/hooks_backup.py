@@ -117,6 +117,7 @@ def _(world: World) -> None:
 @story("preflight passes, and finds reversed roles and a missing program")
 def _(world: World) -> None:
     world.hooks.check_cut_off_forms("east", "west")
+    world.hooks.check_commands("east", "west", "start_command", "stop_command", "backup_command", "start_application", "stop_application")
     world.hooks.run("preflight", "west", "east", 1, "does not contain the word primary")
     world.hooks.run("preflight", "east", "west", 1, "/nonexistent", more="backup_command[west]=/nonexistent")
 

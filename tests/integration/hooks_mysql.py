@@ -132,6 +132,7 @@ def _(w: World) -> None:
           f"the accounts that a fence locks: {output}")
     check(f"FAIRWAY_PROMOTES={w.servers['west'].address}:{w.servers['west'].port}\n" in output, f"the target: {output}")
     w.hooks.check_cut_off_forms("east", "west")
+    w.hooks.check_commands("east", "west", "start")
     equal(w.stored("east") + w.stored("west"), "", "stored state")
     w.hooks.run("preflight", "east", "west", 1, "cannot log in", more="replication_password=wrong")
 
@@ -505,6 +506,7 @@ def _(w: World) -> None:
     w.hooks.run("preflight", "west", "east", says="could not be rebuilt. east: spare[east] must be a directory", more=more)
     spare.mkdir()
     shutil.chown(spare, east.home.stat().st_uid)
+    w.hooks.run("preflight", "west", "east", says="FAIRWAY_WARNING=It is unknown whether backup[east]", more=more + "backup[east]='nice mariadb-backup'")
     check("rebuilt" not in w.hooks.run("preflight", "west", "east", more=more), "preflight accepts the directory")
     w.sql("east", "STOP SLAVE; INSERT INTO shop.orders VALUES (-777)")
 

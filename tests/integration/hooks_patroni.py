@@ -20,7 +20,7 @@ from world import check, equal, story, tell, wait_until
 from lab.etcd import Etcd
 from lab.failing_calls import FailingCalls
 from lab.patroni import Patroni, PatroniMember
-from lab.postgres import psql
+from lab.postgres import BIN, psql
 from lab.runbook import Runbook, Writer, markers
 from lab.world import Lab
 
@@ -101,7 +101,12 @@ def _(w: World) -> None:
     before = w.config(w.east), w.config(w.west)
     w.hooks.run("preflight", "east", "west", more="api[north]=http://${stream_host[north]}:1")
     w.hooks.check_cut_off_forms("east", "west")
-    w.hooks.run("preflight", "east", "west", says="FAIRWAY_WARNING=", more=NO_SHELL)
+    w.hooks.run("preflight", "east", "west", says="has to be rejoined by hand", more=NO_SHELL)
+    incomplete = w.hooks.home / "without-pg_basebackup"
+    incomplete.mkdir()
+    for name in set(os.listdir(BIN)) - {"pg_basebackup"}:
+        (incomplete / name).symlink_to(f"{BIN}/{name}")
+    w.hooks.run("preflight", "east", "west", 1, "pg_basebackup is missing", more=f"bin={incomplete}")
     without_jq = w.hooks.home / "without-jq"
     without_jq.mkdir()
     (without_jq / "curl").symlink_to(str(shutil.which("curl")))

@@ -101,6 +101,7 @@ def _(world: World) -> None:
 @story("preflight passes, and finds reversed roles and a missing program")
 def _(world: World) -> None:
     world.hooks.check_cut_off_forms("east", "west")
+    world.hooks.check_commands("east", "west", "start_application", "stop_application", "restart_mirror")
     world.hooks.run("preflight", "west", "east", 1, "is not primary")
     world.hooks.run("preflight", "east", "west", 1, "/nonexistent", more="start_application[west]=/nonexistent")
     output = world.hooks.run("preflight", "east", "west", more="restart_mirror[east]=true")

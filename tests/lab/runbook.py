@@ -109,6 +109,14 @@ class Runbook:
         output = self.run("preflight", old, new, more=self.cut_off_program())
         self.windows = False
         check("FAIRWAY_CANNOT_FENCE" not in output and not self.was_cut_off(), f"preflight accepts the program, and does not run it:\n{output}")
+        check("FAIRWAY_WARNING=Only cut_off" in output, f"no warning of the untried cut_off:\n{output}")
+
+    def check_commands(self, old: str, new: str, *names: str) -> None:
+        """Checks that preflight inspects these settings in both sites, and prints every warning."""
+        entries = [f"{name}[{site}]" for name in names for site in (old, new)]
+        output = self.run("preflight", old, new, more="".join(f"{entry}='true | true'\n" for entry in entries))
+        check(all(f"FAIRWAY_WARNING=It is unknown whether {entry} can run" in output for entry in entries), f"a warning is missing:\n{output}")
+        self.run("preflight", old, new, 1, f"{entries[0]} runs /nonexistent", f"{entries[0]}='true && /nonexistent'")
 
     def cut_off_program(self) -> str:
         """Settings that replace the function cut_off with a program."""

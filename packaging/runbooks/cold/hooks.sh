@@ -21,7 +21,7 @@ at() { # SITE FUNCTION [ARGUMENT...]
         entry="${name}[$1]"
         settings+=$(printf '%s=%q' "$name" "${!entry:-}")$'\n'
     done
-    run_on_machine "$1" "${host[$1]}" "$(at_most "${limit:-$(left)}" 2)" "host.sh machine.sh ${machine_parts:-}" "$settings" "${@:2}"
+    run_on_machine "$1" "${host[$1]}" "$(at_most "${limit:-$(left)}" 2)" "commands.sh host.sh machine.sh ${machine_parts:-}" "$settings" "${@:2}"
 }
 
 # For rejoin. Refuses while a machine is off or booting, or the new primary does not run.

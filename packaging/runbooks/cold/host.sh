@@ -27,19 +27,6 @@ run_setting() { # NAME
     [[ $status == 0 ]] || fail "$1[$site] exited with $status${2:+: $2}"
 }
 
-# Verifies the program of each command, and that sudo would permit it.
-inspect_settings() { # NAME...
-    local name words
-    for name; do
-        read -ra words <<<"${!name}"
-        [[ ${words[0]:-} =~ ^[-+./_[:alnum:]]+$ ]] || continue
-        command -v "${words[0]}" >/dev/null || fail "${name}[$site] runs ${words[0]}, which is not installed."
-        if [[ ${words[0]} == sudo && ${!name} =~ ^sudo\ [^-][-+./_@=\ [:alnum:]]*$ ]]; then
-            sudo -n -l "${words[@]:1}" >/dev/null 2>&1 || fail "sudo does not permit ${name}[$site] without a password."
-        fi
-    done
-}
-
 # Excludes other hooks until this one ends, and rejects a fencing token that is lower than an earlier one.
 # A fence sets $unwritable to `hung`, so that a machine with a read-only or full disk is cut off.
 lock() {

@@ -17,7 +17,7 @@ find_others "${!host[@]}"
 # Leaves the output of a function of machine.sh in $said.
 at() { # SITE SECONDS FUNCTION ARGUMENT...
     local -A fact
-    run_on_machine "$1" "${host[$1]}" "$2" 'machine.sh writes.sh replication.sh' "$(printf '%s=%q\n' data "${data[$1]:-}" client "${client[$1]:-}" \
+    run_on_machine "$1" "${host[$1]}" "$2" 'commands.sh machine.sh writes.sh replication.sh' "$(printf '%s=%q\n' data "${data[$1]:-}" client "${client[$1]:-}" \
         server "${server[$1]:-}" start "${start[$1]:-}" backup "${backup[$1]:-}" spare "${spare[$1]:-}" \
         administrators "${administrators[*]} $replication_user" user "$replication_user" password "$replication_password" \
         options "$replication_options")" "${@:3}" >/dev/null

@@ -380,7 +380,9 @@ preflight() { # OTHER-ADDRESS OTHER-PORT
     answers || fail "the server does not answer client[$site]"
     check_included
     [[ -w $data && -r $data/fairway.cnf ]] || fail "$data must be writable and contain fairway.cnf, which may be empty"
-    for name in flock setsid "${start%% *}"; do command -v "$name" >/dev/null || fail "the program $name is missing"; done
+    for name in flock setsid; do command -v "$name" >/dev/null || fail "the program $name is missing"; done
+    [[ ! -e $data/fairway.start.log || -w $data/fairway.start.log ]] || fail "start[$site] could not write $data/fairway.start.log: remove it"
+    inspect_settings start
     if [ -n "$mariadb" ]; then
         problem=$(sql "SELECT CASE WHEN NOT @@log_bin THEN 'log_bin' WHEN NOT @@log_slave_updates THEN 'log_slave_updates' ELSE '' END")
     else
@@ -410,7 +412,7 @@ preflight() { # OTHER-ADDRESS OTHER-PORT
 
     inspect_volume "$data"
     # A failover does not depend on it.
-    [ -z "$spare" ] || problem=$(check_rebuild) || true
+    [ -z "$spare" ] || problem=$(check_rebuild && inspect_command backup "$backup --backup --stream=mbstream") || true
     obtain filtered "the replication filters" filters
     printf '%s\n' "rebuild=${problem##*@error }" "peer=${grants##*$'\n'}" "filters=$filtered"
     sql "SELECT CONCAT('unsynced=', CONCAT_WS(' and ', IF(@@sync_binlog = 1, NULL, 'sync_binlog'),

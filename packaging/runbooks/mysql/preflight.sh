@@ -6,11 +6,15 @@ set -euo pipefail
 [ -n "$from" ] || fail "no site to come from"
 [ -n "$replication_user" ] || fail "$configuration has no replication_user"
 
+inspect_site() { # SITE OTHER
+    must "$1" 25 preflight "${address[$2]}" "${port[$2]:-3306}"
+    note_facts "$1"
+    grep '^FAIRWAY_WARNING=' < <(echo "$said") || true
+}
+
 report_target "${address[$to]}" "${port[$to]:-3306}"
-must "$from" 25 preflight "${address[$to]}" "${port[$to]:-3306}"
-note_facts "$from"
-must "$to" 25 preflight "${address[$from]}" "${port[$from]:-3306}"
-note_facts "$to"
+inspect_site "$from" "$to"
+inspect_site "$to" "$from"
 { look "$to" && look "$from"; } || fail "$said"
 ! is "$to" id "${fact[$from.id]}" || fail "$from and $to have the same server identifier: change one"
 [[ ${fact[$from.semi]} != ON || -n ${fact[$to.semi]} ]] || fail "$to cannot be a semi-synchronous primary: load the plugin there"
@@ -40,7 +44,6 @@ for site in "$from" "$to"; do
     [ -z "${fact[$site.unsynced]}" ] ||
         echo "FAIRWAY_WARNING=After a power failure, $site can lose transactions and reuse their GTIDs, which no hook detects. Set ${fact[$site.unsynced]} to 1."
     [ -z "${fact[$site.rebuild]}" ] || echo "FAIRWAY_WARNING=A server with errant transactions could not be rebuilt. $site: ${fact[$site.rebuild]}."
-    [ -z "${fact[$site.FAIRWAY_WARNING]:-}" ] || echo "FAIRWAY_WARNING=${fact[$site.FAIRWAY_WARNING]}"
 done
 report_cut_off
 echo "$from and $to are ready for a switch"

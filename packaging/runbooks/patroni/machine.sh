@@ -250,7 +250,10 @@ swap_copy() {
 }
 
 preflight() { # OTHER-HOST OTHER-PORT
-    local output
+    local output program
+    for program in "$bin"/{psql,pg_isready,pg_controldata,pg_waldump,pg_basebackup} sync find install; do
+        [[ -x $(type -P "$program") ]] || fail "$program is missing or not executable: install it"
+    done
     [[ -w $data && -w ${data%/*} ]] || fail "$data and its parent must be writable, for the fence and for divergent WAL"
     inspect_volume "$data"
     output=$(psql -d "$conninfo" -c 'SHOW data_directory' 2>&1) || fail "conninfo does not work: $output"

@@ -11,6 +11,7 @@ check_files() {
         command -v "$program" >/dev/null || fail "$program is missing. Install it."
     done
     [[ -w $data ]] || fail "$data is not writable, so a fence cannot be stored. Check the file system."
+    [[ ! -e $log || -w $log ]] || fail "$log is not writable, so the server could not be started. Remove it."
     [[ ! $token || -w ${data%/*}/ ]] || fail "$data.fairway-token cannot be written. Make its directory writable."
     until [[ -e $parent/ || $parent != */* ]]; do parent=${parent%/*}; done
     [[ $saved_wal == /* && -w $parent/ ]] || fail "divergent WAL cannot be saved in $saved_wal. Create that directory, or set saved_wal."
@@ -48,6 +49,7 @@ check_peer() { # SITE CONNINFO
 
 check_site() { # OTHER_SITE ITS_CONNINFO
     check_files
+    inspect_settings start_command
     inspect_volume "$data"
     inspect
     check_server
