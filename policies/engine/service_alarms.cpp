@@ -349,8 +349,7 @@ class Alarms {
         std::string text = observed_reason(s_, c_, e);
         const bool harms = harms_clients(e);
         if (harms && (ruling || s_.frozen))
-            add_sentence(text, ruling ? "a `force up` keeps the traffic there"
-                                      : "a freeze keeps the traffic there");
+            text = as_sentence(text) + (ruling ? " A `force up`" : " A freeze") + " keeps the traffic there.";
         Alarm& a = add(AlarmId::endpoint_unfit, text, since, dc(e));
         a.quiet = recovers_from_routine_work(state) && !ruling;
         a.harms_clients = harms;
