@@ -4,6 +4,7 @@
 #include "tests/unit/policies/builders.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <set>
 
@@ -15,7 +16,7 @@ namespace {
 
 enum class Be { out, braked, fit };
 using States = std::vector<Be>;
-using Sites = std::map<EndpointIndex, unsigned>; ///< who may be answered, and with which weight
+using Sites = std::map<EndpointIndex, double>; ///< who may be answered, and with which weight
 
 void each_state(std::size_t n, const std::function<void(const States&)>& f) {
     States states(n, Be::out);
@@ -53,13 +54,24 @@ Sites reference(const Policy& policy, const Model& m, const States& states, cons
         std::ranges::stable_sort(order, {}, cost);
         return first(order);
     };
+    // L9: a braked site has its share among all sites, and the fit ones divide the rest.
+    auto divide = [&](const std::vector<unsigned>& weights) {
+        Sites out = spread(weights, false);
+        double all = 0, fit = 0, braked = 0;
+        for (EndpointIndex e = 0; e < states.size(); ++e)
+            all += weights.empty() ? s.endpoints[e].weight : weights[e];
+        for (auto& [e, w] : out) (states[e] == Be::fit ? fit : braked) += w;
+        for (auto& [e, w] : out) w *= states[e] == Be::fit ? (all - braked) / fit : 1;
+        return out;
+    };
     if (auto* p = std::get_if<ActivePassive>(&policy)) return first(p->order);
-    if (auto* p = std::get_if<Weighted>(&policy)) return spread(p->weights, false);
-    if (auto* p = std::get_if<Sticky>(&policy)) return spread(p->weights, false);
+    if (auto* p = std::get_if<Weighted>(&policy)) return divide(p->weights);
+    if (auto* p = std::get_if<Sticky>(&policy)) return divide(p->weights);
+    if (std::holds_alternative<RoundRobin>(policy)) return divide(std::vector<unsigned>(states.size(), 1));
     if (std::holds_alternative<Latency>(policy))
         return by_cost([&](EndpointIndex e) { return clients.rtt_ms.at(e).value(); });
-    if (std::holds_alternative<RoundRobin>(policy) || std::holds_alternative<All>(policy)) {
-        Sites out = spread({}, std::holds_alternative<All>(policy));
+    if (std::holds_alternative<All>(policy)) {
+        Sites out = spread({}, true);
         for (auto& [_, w] : out) w = 1;
         return out;
     }
@@ -77,9 +89,11 @@ Sites reference(const Policy& policy, const Model& m, const States& states, cons
     return first(all);
 }
 
-/// Where there is one, its weight says nothing.
+/// The shares in parts of 10,000. The offset keeps an exact share away from the edge of rounding.
 Sites alone(Sites sites) {
-    if (sites.size() == 1) sites.begin()->second = 1;
+    double sum = 0;
+    for (const auto& [e, w] : sites) sum += w;
+    for (auto& [e, w] : sites) w = std::floor(w / sum * 10000 + 0.0137);
     return sites;
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <numeric>
 
 using namespace fairway;
 using namespace fairway::policies;
@@ -101,6 +102,14 @@ TEST_CASE("weighted shares the answers among fit and braked endpoints by their w
                 CHECK(c.addresses == s.endpoints[c.endpoint].addresses);
             }
             CHECK(found == expected);
+            const auto is_braked = [&](EndpointIndex e) { return states[e] == Be::braked; };
+            if (std::ranges::any_of(expected, is_braked) && !std::ranges::all_of(expected, is_braked)) {
+                const double all = std::accumulate(std::begin(weights), std::begin(weights) + n, 0.0);
+                for (const Choice& c : plan.choices)
+                    if (is_braked(c.endpoint))
+                        CHECK(1.0 * c.weight / planned_total == doctest::Approx(weights[c.endpoint] / all));
+                return;
+            }
             for (const Choice& c : plan.choices)
                 CHECK(c.weight * total == share(states, c.endpoint) * planned_total);
             if (std::ranges::find(states, Be::degraded) == states.end())
@@ -209,7 +218,11 @@ TEST_CASE("round robin answers each usable endpoint as often as the others, what
             if (states[e] != Be::out) wanted.push_back(e);
         CHECK(plan.choices.size() == wanted.size());
         const auto lessened = [&](EndpointIndex e) { return states[e] == Be::degraded; };
-        const bool some = std::ranges::any_of(wanted, lessened), all = std::ranges::all_of(wanted, lessened);
+        // A braked site takes over nothing from a degraded one (L9).
+        const bool braked =
+            std::ranges::any_of(wanted, [&](EndpointIndex e) { return states[e] == Be::braked; });
+        const bool some = !braked && std::ranges::any_of(wanted, lessened),
+                   all = std::ranges::all_of(wanted, lessened);
         for (std::size_t i = 0; i < plan.choices.size(); ++i) {
             CHECK(plan.choices[i].endpoint == wanted[i]);
             CHECK(plan.choices[i].weight == (some && !all && !lessened(wanted[i]) ? 2 : 1));
