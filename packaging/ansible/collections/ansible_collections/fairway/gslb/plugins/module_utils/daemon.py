@@ -100,10 +100,10 @@ def _running_hooks(pid: int) -> set[str]:
     return steps
 
 
-def wait_until_idle(timeout: int) -> None:
+def wait_until_idle(timeout: int, is_upgrade: bool = False) -> None:
     def obstacle() -> str:
         status = query("status")
-        return decisions.activity(status, _running_hooks(query("version").get("pid", 0))) if status else ""
+        return decisions.activity(status, _running_hooks(query("version").get("pid", 0)), is_upgrade) if status else ""
 
     if busy := wait_out(obstacle, timeout):
         raise Failure(f"After {timeout} s (fairway_hook_timeout), {busy}.")

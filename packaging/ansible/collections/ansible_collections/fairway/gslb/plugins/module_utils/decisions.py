@@ -16,15 +16,17 @@ MOST_REASONS = 10  # in one message
 MOST_LINES = 200  # of a preview
 
 
-def activity(status: Json, hooks: Collection[str]) -> str:
+def activity(status: Json, hooks: Collection[str], is_upgrade: bool = False) -> str:
     """What a change has to wait for. `hooks` are those that have a process on this machine.
 
     A switch that awaits approval does not count: its cause may be the mistake that this change corrects.
+    Nor does preflight, which changes nothing and which such a mistake may start again and again. Only an upgrade is refused during it.
     """
     for service in status.get("services", []):
         if service.get("switch") and service["switch"]["step"] != "awaiting approval":
             return f"the switch of {service['name']} is at the step {service['switch']['step']}"
-    return f"the hook {min(hooks)} is running" if hooks else ""
+    awaited = [hook for hook in hooks if is_upgrade or hook != "preflight"]
+    return f"the hook {min(awaited)} is running" if awaited else ""
 
 
 def problems(report: Json, severity: str) -> list[str]:
@@ -56,8 +58,15 @@ def _verification(report: Json) -> Json:
     return report.get("verification") or {"result": "unsupported"}
 
 
-def _targets(findings: list[Json]) -> str:
-    lines = [f"{f['service']} in {f['datacenter']}, check {f['check']} of {f['target']}: {f['error'].rstrip('.')}" for f in findings[:MOST_REASONS]]
+def _finding(finding: Json) -> str:
+    """Any field but the error may be empty, as for a whole service, a section or an Alertmanager."""
+    place = " in ".join(filter(None, (finding["service"], finding["datacenter"])))
+    probe = " of ".join(filter(None, (finding["check"] and f"check {finding['check']}", finding["target"])))
+    return ": ".join(filter(None, (", ".join(filter(None, (place, probe))), finding["error"].rstrip("."))))
+
+
+def _listed(findings: list[Json]) -> str:
+    lines = [_finding(finding) for finding in findings[:MOST_REASONS]]
     return " | ".join(lines) + (f" | and {len(findings) - len(lines)} more" if findings[MOST_REASONS:] else "")
 
 
@@ -65,20 +74,28 @@ def is_verified(report: Json) -> bool:
     return _verification(report)["result"] == "passed"
 
 
+def have_targets_passed(report: Json) -> bool:
+    """A finding without a service is about no target, so no service's alarm can follow from it."""
+    return is_verified(report) and not any(finding["service"] for key in ("warnings", "unverified") for finding in report["verification"][key])
+
+
 def verification_refusal(report: Json) -> str:
     verification = _verification(report)
     if verification["result"] in ("passed", "unsupported"):
         return ""
     if verification["result"] == "failed":
-        return f"The change would break what works now: {_targets(verification['failures'])}. {UNVERIFIED}"
+        reasons = f"The change would break what works now: {_listed(verification['failures'])}."
+        return reasons if "fairway_verify=false" in reasons else f"{reasons} {UNVERIFIED}"
     return f"The change could not be verified: {verification['error'].rstrip('.')}. {UNVERIFIED}"
 
 
 def verification_warnings(report: Json) -> list[str]:
     if not is_verified(report):
         return ["The change is not verified, because the running version lacks `check-config --verify`."]
-    titles = {"warnings": "These targets fail", "unverified": "These targets are not verified"}
-    return [f"{title}: {_targets(findings)}." for key, title in titles.items() if (findings := report["verification"][key])]
+    titles = {("warnings", True): "These targets fail: ", ("warnings", False): "",
+              ("unverified", True): "These targets are not verified: ", ("unverified", False): "These changes are not verified: "}
+    return [f"{title}{_listed(findings)}." for (key, of_check), title in titles.items()
+            if (findings := [finding for finding in report["verification"][key] if bool(finding["check"]) == of_check])]
 
 
 def _changed_keys(report: Json) -> list[Json]:

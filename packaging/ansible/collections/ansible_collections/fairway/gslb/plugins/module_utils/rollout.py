@@ -65,7 +65,7 @@ class Rollout:
             warnings += decisions.verification_warnings(report)
         if removed := decisions.removed_services(self.before, report, self.arguments["inputs"]):
             warnings.append(f"This run removes the services {', '.join(removed)}.")
-        return Findings(lines, warnings, services, decisions.is_verified(report) and not decisions.verification_warnings(report))
+        return Findings(lines, warnings, services, decisions.have_targets_passed(report))
 
     def _activation(self, report: Json, is_outdated: bool) -> str:
         # A node that joins a cluster has no connections to replace. After an upgrade it would abstain until its first probes.
@@ -81,6 +81,7 @@ class Rollout:
         was_in_effect = self.serves and decisions.is_in_effect(daemon.check_config())
         earlier = {name: files.read(DIRECTORY / name) for name in self.changes}
         if self.package:
+            daemon.wait_until_idle(self.arguments["hook_timeout"], is_upgrade=True)
             apt.install(self.package)
         attempted = applied = ""
         try:
@@ -109,7 +110,7 @@ class Rollout:
     def _activate(self, how: str, force: bool) -> None:
         """An upgrade is refused while a hook runs, such as the first preflight of a new process."""
         if how == UPGRADE:
-            daemon.wait_until_idle(self.arguments["hook_timeout"])
+            daemon.wait_until_idle(self.arguments["hook_timeout"], is_upgrade=True)
         daemon.activate(how, force)
 
     def _watch_alarms(self, services: set[str]) -> list[Json]:

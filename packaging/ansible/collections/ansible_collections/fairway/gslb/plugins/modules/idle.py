@@ -1,4 +1,4 @@
-"""Waits until this name server runs no hook, and no switch advances."""
+"""Waits until this name server runs no hook other than preflight, and no switch advances."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ..module_utils.task import run_module
 DOCUMENTATION = """
 module: idle
 short_description: Wait until no hook runs
-description: Also waits for a switch that advances, but not for one that awaits approval.
+description: Also waits for a switch that advances, but not for one that awaits approval, nor for preflight.
 extends_documentation_fragment: fairway.gslb.internal
 options:
   timeout: {type: int, required: true, description: Seconds to wait.}
