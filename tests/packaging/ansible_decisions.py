@@ -126,6 +126,49 @@ def _(lab: Lab) -> None:
     equal((decisions.verification_refusal(report()), len(decisions.verification_warnings(report()))), ("", 1), "an older fairwayctl")
 
 
+@story("a finding is printed with the fields that it has, and only one about a service prolongs the watch")
+def _(lab: Lab) -> None:
+    def verified(key: str, result: str = "passed", **fields: str) -> dict[str, Any]:
+        finding = {"service": "", "datacenter": "", "check": "", "target": "", "error": "why.", **fields}
+        return {"verification": {"result": result, "failures": [], "warnings": [], "unverified": [], key: [finding]}}
+
+    probe = {"service": "shop", "datacenter": "east", "check": "web", "target": "192.0.2.21:443"}
+    for key, fields, text, have_passed in (("warnings", probe, "These targets fail: shop in east, check web of 192.0.2.21:443: why.", False),
+                                           ("unverified", probe, "These targets are not verified: shop in east, check web of 192.0.2.21:443: why.", False),
+                                           ("warnings", {"target": "http://10.1.0.9:9093"}, "http://10.1.0.9:9093: why.", True),
+                                           ("warnings", {}, "why.", True),
+                                           ("unverified", {"target": "zones"}, "These changes are not verified: zones: why.", True)):
+        given = verified(key, "passed", **fields)
+        equal((decisions.verification_warnings(given), decisions.have_targets_passed(given)), ([text], have_passed), f"{key} with {fields}")
+    check(not decisions.have_targets_passed(report()), "targets have passed without a verification")
+    for error, advice in (("why", f" {decisions.UNVERIFIED}"), ("a standby. Set fairway_verify=false", "")):
+        equal(decisions.verification_refusal(verified("failures", "failed", service="shop", error=error)),
+              f"The change would break what works now: shop: {error}.{advice}", "the refusal")
+
+
+@story("only an upgrade waits for preflight")
+def _(lab: Lab) -> None:
+    equal([decisions.activity({}, *row) for row in ((["preflight"], False), (["preflight"], True), (["preflight", "rejoin"], False))],
+          ["", "the hook preflight is running", "the hook rejoin is running"], "the obstacles")
+
+
+@story("hooks are found in services, templates and included files, and nowhere else")
+def _(lab: Lab) -> None:
+    for text, expected in (("services: {a: {hooks: {use: postgresql}}}", True), ("templates: {t: {hooks: {use: postgresql}}}", True),
+                           ("services: {a: {<<: [{hooks: {use: postgresql}}]}}", True), ("include: [more.yaml]", True),
+                           ("checks: {hooks: {type: tcp}}\nservices: {a: {application: hooks}} # hooks:", False), ("services: [", False)):
+        files = {"fairway.yaml": text.encode(), "more.yaml": b"services: {b: {hooks: {use: postgresql}}}"}
+        equal(configuration.parse(files).has_hooks, expected, text)
+
+
+@story("without the hooks' password only the check's role is created, and the hooks keep their lines in pg_hba.conf")
+def _(lab: Lab) -> None:
+    statements = access.role_statements({}, {access.CHECK_ROLE: "one"}, b"x")
+    check("CREATE ROLE fairway" in statements and access.HOOK_ROLE not in str(statements), str(statements))
+    lines = access.hba_lines(["10.1.0.9"], ["10.1.0.7"], "host")
+    equal(access.hook_lines(["", *lines]), lines[1:], "the lines that stay")
+
+
 @story("a change waits for a hook and for a switch that advances, but not for an approval")
 def _(lab: Lab) -> None:
     for step, hooks, waits in (("fence", [], True), ("awaiting approval", [], False), ("awaiting approval", ["rejoin"], True)):

@@ -51,6 +51,8 @@ def role_statements(roles: Mapping[str, Mapping[str, Any]], passwords: Mapping[s
         statements.append(f"GRANT pg_monitor TO {CHECK_ROLE}")
     if CHECK_ROLE not in roles or roles[CHECK_ROLE].get("is_unlimited"):
         statements.append(f"ALTER ROLE {CHECK_ROLE} CONNECTION LIMIT {CONNECTION_LIMIT}")
+    if HOOK_ROLE not in passwords:
+        return statements
     if not roles.get(HOOK_ROLE, {}).get("replicates"):
         statements.append(f"ALTER ROLE {HOOK_ROLE} REPLICATION")
     if not roles.get(HOOK_ROLE, {}).get("rewinds"):
@@ -71,6 +73,11 @@ def demands_tls(rules: Sequence[Mapping[str, Any]]) -> bool:
 def hba_lines(name_servers: list[str], databases: list[str], kind: str) -> list[str]:
     rules = [("postgres", CHECK_ROLE, name_servers), ("postgres,replication", HOOK_ROLE, databases)]
     return [f"{kind} {database} {role} {ipaddress.ip_network(address)} scram-sha-256" for database, role, addresses in rules for address in addresses]
+
+
+def hook_lines(lines: list[str]) -> list[str]:
+    """Those among the lines of pg_hba.conf that admit the hooks."""
+    return [line for line in lines if line.split()[2:3] == [HOOK_ROLE]]
 
 
 def pgpass_lines(ports: list[int], password: str) -> list[str]:

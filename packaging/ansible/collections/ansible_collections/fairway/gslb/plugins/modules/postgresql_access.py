@@ -23,7 +23,7 @@ options:
   is_primary: {type: bool, required: true, description: Roles are created only on the primary.}
   ports: {type: list, elements: int, required: true, description: The ports of all servers.}
   check_password: {type: str, required: true, description: The password of the role fairway.}
-  hook_password: {type: str, required: true, description: The password of the role fairway_hooks.}
+  hook_password: {type: str, description: The password of the role fairway_hooks. Without it nothing is set up for the hooks.}
   title: {type: str, required: true, description: Marks the lines that the module adds.}
 """
 
@@ -33,7 +33,9 @@ ROLES = f"""SELECT rolname AS name, rolpassword AS verifier, rolcanlogin AS logi
 
 
 def update_roles(module: Any, server: Server) -> list[str]:
-    passwords = {access.CHECK_ROLE: module.params["check_password"], access.HOOK_ROLE: module.params["hook_password"]}
+    passwords = {access.CHECK_ROLE: module.params["check_password"]}
+    if module.params["hook_password"]:
+        passwords[access.HOOK_ROLE] = module.params["hook_password"]
     statements = access.role_statements({role["name"]: role for role in server.rows(ROLES)}, passwords, os.urandom(16))
     if statements and not module.check_mode:
         server.execute("BEGIN", *statements, "COMMIT")
@@ -69,10 +71,11 @@ def is_listening(address: str, port: int) -> bool:
 
 def admit(module: Any) -> dict[str, Any]:
     server, address = Server(module.params["port"]), module.params["address"]
-    settings = server.settings()
-    missing = access.missing_settings(settings)
+    has_hooks = bool(module.params["hook_password"])
+    missing = access.missing_settings(server.settings()) if has_hooks else {}
     changes = update_roles(module, server) if module.params["is_primary"] else []
-    changes += update_pgpass(module) + update_settings(module, server, missing)
+    if has_hooks:
+        changes += update_pgpass(module) + update_settings(module, server, missing)
     restart = ["wal_log_hints has been set to on"] if "wal_log_hints" in missing else []
     restart += [] if is_listening(address, server.port) else [f"you have to add {address} to listen_addresses"]
     return {"changed": bool(changes), "needs_restart": restart, "diff": {"prepared": "\n".join(changes)}}
@@ -86,6 +89,6 @@ if __name__ == "__main__":
         is_primary={"type": "bool", "required": True},
         ports={"type": "list", "elements": "int", "required": True},
         check_password={"type": "str", "required": True, "no_log": True},
-        hook_password={"type": "str", "required": True, "no_log": True},
+        hook_password={"type": "str", "no_log": True},
         title={"type": "str", "required": True},
     )

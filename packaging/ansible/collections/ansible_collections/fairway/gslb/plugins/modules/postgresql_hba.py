@@ -18,7 +18,7 @@ extends_documentation_fragment: fairway.gslb.internal
 options:
   port: {type: int, required: true, description: The port of PostgreSQL.}
   name_servers: {type: list, elements: str, required: true, description: The addresses of the name servers.}
-  databases: {type: list, elements: str, required: true, description: The addresses of the database machines.}
+  databases: {type: list, elements: str, required: true, description: The addresses from which the hooks connect. Without any their lines stay.}
   title: {type: str, required: true, description: Marks the lines that the module adds.}
 """
 
@@ -40,6 +40,8 @@ def admit(module: Any) -> dict[str, Any]:
         module.warn(f"{path} demands TLS, but the role {plain[0]['usename']} is connected without it, so Fairway's lines use `host`.")
         has_tls = False
     lines = access.hba_lines(module.params["name_servers"], module.params["databases"], "hostssl" if has_tls else "host")
+    if not module.params["databases"]:
+        lines += access.hook_lines(blocks.lines_of(text, title))
     if blocks.lines_of(text, title) == lines:
         return {}
     # A reload would ignore the whole file.

@@ -27,7 +27,7 @@ def survey(module: Any) -> dict[str, Any]:
         raise Failure(f"No PostgreSQL server runs on port {port}. Start it, or set fairway_postgresql_port.")
     version, name = clusters[0][:2]
     if float(version) < OLDEST:
-        raise Failure(f"The hooks need PostgreSQL {OLDEST} or later, and this is {version}.")
+        raise Failure(f"The role needs PostgreSQL {OLDEST} or later, and this is {version}.")
     facts, = Server(port).rows("""SELECT NOT pg_is_in_recovery() AS is_primary, system_identifier::text AS system,
         current_setting('data_directory') AS data, current_setting('config_file') AS settings FROM pg_control_system()""")
     return {**facts, "port": port, "unit": f"postgresql@{version}-{name}", "bin": f"/usr/lib/postgresql/{version}/bin"}

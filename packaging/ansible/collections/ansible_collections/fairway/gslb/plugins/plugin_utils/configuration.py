@@ -36,6 +36,7 @@ class Configuration:
     is_pair: bool
     etcd: Etcd
     inputs: dict[str, list[str]]  # for each service, the sections and files that it may depend on
+    has_hooks: bool
 
     def _listed(self, name: str) -> str:
         return next((candidate for candidate in (name, name.partition(".")[0]) if candidate in self.nodes), "")
@@ -113,6 +114,13 @@ def _inputs(documents: list[tuple[str, Any]], files: Collection[str]) -> dict[st
     return {service_name(section.partition(".")[2]): sorted(collect(section, {"defaults"})) for section in sections if section.startswith("services.")}
 
 
+def _has_hooks(value: Any) -> bool:
+    """At any depth, because the loader does not resolve the merge key `<<`."""
+    if isinstance(value, dict):
+        return bool(value.get("hooks")) or _has_hooks(list(value.values()))
+    return isinstance(value, list) and any(map(_has_hooks, value))
+
+
 def parse(files: Mapping[str, bytes]) -> Configuration:
     documents = list(_documents(files, MAIN, set()))
 
@@ -129,4 +137,5 @@ def parse(files: Mapping[str, bytes]) -> Configuration:
     tls = {key: _resolved(path, name) for key in ("cert", "key", "ca") for name, path in values(f"cluster.tls.{key}", str)}
     return Configuration(first("node.name"), first("cluster.name"), [node for _, nodes in values("cluster.nodes", dict) for node in nodes],
                          tls if len(tls) == 3 else {}, _as_list(first("dns.listen", (str, list))) or DEFAULT_LISTEN,
-                         first("cluster.pair").lower() == "true", etcd, _inputs(documents, files))
+                         first("cluster.pair").lower() == "true", etcd, _inputs(documents, files),
+                         _has_hooks([_at(document, kind) for _, document in documents for kind in ("services", "templates")]))

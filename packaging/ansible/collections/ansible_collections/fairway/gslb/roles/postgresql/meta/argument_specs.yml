@@ -2,15 +2,23 @@
 # Secrets have the type raw, because the error for a wrong type may quote the value. The role validates them.
 argument_specs:
   main:
-    short_description: Connect the shipped hooks to existing PostgreSQL servers
+    short_description: Connect the checks and the shipped hooks to existing PostgreSQL servers
     description: See docs/ansible.md in Fairway's manual.
     options:
       fairway_check_password:
         description: The password of the PostgreSQL role fairway. Required.
         type: raw
       fairway_hook_password:
-        description: The password of the PostgreSQL role fairway_hooks. Required.
+        description: The password of the PostgreSQL role fairway_hooks. Required if a file has hooks. Without both, only the checks get access.
         type: raw
+      fairway_directory:
+        description: The directory that is copied to /etc/fairway. Relative paths begin at the playbook.
+        type: str
+        default: fairway
+      fairway_files:
+        description: Further files for /etc/fairway, as a mapping of names to contents.
+        type: dict
+        default: {}
       fairway_name_servers:
         description: The name servers. The default is the group name_servers.
         type: list
@@ -27,7 +35,7 @@ argument_specs:
         description: For each host, the IP address that the other machines see. The default is ansible_host.
         type: str
       fairway_datacenter:
-        description: For each database machine, its datacenter in fairway.yaml. Required there.
+        description: For each database machine, its datacenter in fairway.yaml. Required there for hooks.
         type: str
       fairway_fence_agents:
         description: For each database machine, a list of mappings with C(agent), C(options) and optionally C(outside).

@@ -6,7 +6,7 @@
     is_primary: "{{ _fairway_postgresql.is_primary }}"
     ports: "{{ _fairway_servers | map(attribute='port') | list }}"
     check_password: "{{ fairway_check_password }}"
-    hook_password: "{{ fairway_hook_password }}"
+    hook_password: "{{ fairway_hook_password if _fairway_has_hooks else omit }}"
     title: "{{ _fairway_title }}"
   become: true
   become_user: postgres
@@ -16,7 +16,7 @@
   fairway.gslb.postgresql_hba:
     port: "{{ _fairway_server.port }}"
     name_servers: "{{ _fairway_clients | map(attribute='address') | list }}"
-    databases: "{{ _fairway_servers | map(attribute='address') | list }}"
+    databases: "{{ _fairway_servers | map(attribute='address') | list if _fairway_has_hooks else [] }}"
     title: "{{ _fairway_title }}"
 
 - name: Authorize the keys of the name servers
@@ -24,6 +24,7 @@
     name_servers: "{{ _fairway_clients | fairway.gslb.logins }}"
     title: "{{ _fairway_title }}"
   register: _fairway_sshd
+  when: _fairway_has_hooks
 
 - name: Let the hooks start the server
   ansible.builtin.copy:
@@ -32,6 +33,7 @@
       postgres ALL=(root) NOPASSWD: /usr/bin/systemctl restart {{ _fairway_postgresql.unit }}
     mode: "0440"
     validate: /usr/sbin/visudo -cf %s
+  when: _fairway_has_hooks
 
 - name: Report settings that need a restart
   ansible.builtin.fail:

@@ -1,12 +1,28 @@
 ---
+- name: Look for hooks in the files
+  fairway.gslb.stage:
+    directory: "{{ fairway_directory }}"
+    files: "{{ fairway_files }}"
+  register: _fairway_stage
+  when: inventory_hostname in fairway_name_servers and not _fairway_has_hook_password
+
+- name: Decide whether the hooks get access
+  ansible.builtin.set_fact:
+    _fairway_has_hooks: "{{ _fairway_has_hook_password or stages | selectattr('has_hooks', 'defined') | map(attribute='has_hooks') is any }}"
+  vars:
+    stages: "{{ ansible_play_batch | map('extract', hostvars, '_fairway_stage') | list }}"
+
 - name: Validate the variables
   ansible.builtin.fail:
     msg: "{{ problems | join('; ') }}."
   vars:
-    passwords:
+    for_checks:
       fairway_check_password: "{{ fairway_check_password }}"
+    for_hooks:
       fairway_hook_password: "{{ fairway_hook_password }}"
-    problems: "{{ _fairway_clients | fairway.gslb.variable_problems(_fairway_servers, passwords) }}"
+    problems: >-
+      {{ _fairway_clients | fairway.gslb.variable_problems(_fairway_servers, for_checks | combine(for_hooks)) if _fairway_has_hooks
+         else (_fairway_clients + _fairway_servers) | fairway.gslb.login_problems(for_checks) }}
   run_once: true # noqa: run-once[task]
   when: problems | length > 0
 
@@ -15,6 +31,7 @@
     timeout: "{{ fairway_hook_timeout }}"
   when: inventory_hostname in fairway_name_servers
 
+# Ansible itself needs it to become postgres.
 - name: Install sudo
   fairway.gslb.packages:
     names: [sudo]
@@ -38,7 +55,7 @@
   when: _fairway_servers | fairway.gslb.replication_problems | length > 0
 
 - name: Prepare the name servers
-  when: inventory_hostname in fairway_name_servers
+  when: inventory_hostname in fairway_name_servers and _fairway_has_hooks
   block:
     - name: Install the programs that the hooks call
       fairway.gslb.packages:
@@ -62,4 +79,4 @@
   vars:
     files: "{{ {} if fairway_databases | intersect(_fairway_left_out) else _fairway_servers | fairway.gslb.hook_files(fairway_postgresql_settings) }}"
   no_log: true
-  when: inventory_hostname in fairway_name_servers
+  when: inventory_hostname in fairway_name_servers and _fairway_has_hooks
