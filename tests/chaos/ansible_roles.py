@@ -17,6 +17,7 @@ from chaos.deployment.campaign import report  # noqa: E402
 from chaos.deployment.machine import control_group  # noqa: E402
 from chaos.isolation import run_isolated  # noqa: E402
 from chaos.playbooks import debs  # noqa: E402
+from chaos.playbooks.adoption import Adoption  # noqa: E402
 from chaos.playbooks.base import AnsibleJob, AnsibleScenario  # noqa: E402
 from chaos.playbooks.cluster import Cluster  # noqa: E402
 from chaos.playbooks.example import Example  # noqa: E402
@@ -29,7 +30,7 @@ from chaos.report import stalls_line  # noqa: E402
 from lab import Lab, Skip, check, needs_namespaces, needs_root, story, tell  # noqa: E402
 
 SCENARIOS: dict[str, type[AnsibleScenario]] = {"example": Example, "faults": Faults, "outages": Outages, "upgrade": Upgrade, "cluster": Cluster,
-                                               "locations": Locations, "growth": Growth}
+                                               "locations": Locations, "growth": Growth, "adoption": Adoption}
 
 
 class Packages:
