@@ -27,6 +27,33 @@ Offer end_offer(const std::string& condition, const Override& o, const ServiceSt
                                                : command_text(EndOverride{o.scope, o.kind}, s, c)};
 }
 
+/// Returns the override that would have the same effect on the service if only `others` were left, or null.
+const Override* override_behind(const Override& o, std::span<const Override> others,
+                                const ServiceContext& c) {
+    const std::string title = c.service.title();
+    if (o.kind == Override::Kind::freeze)
+        return freezing(others, place_of(c.model, c.service, title), c.now.wall);
+    for (EndpointIndex e = 0; e < c.service.endpoints.size(); ++e) {
+        if (ruling_override(c, e) != &o) continue;
+        const Override* next =
+            ruling(others, place_of(c.model, c.service, title, c.datacenter(e)), c.now.wall);
+        return next && excludes(next) == excludes(&o) ? next : nullptr;
+    }
+    return nullptr;
+}
+
+/// Ends the override, and then each one that it hides.
+std::vector<Offer> end_offers(const std::string& condition, const Override& o, const ServiceState& s,
+                              const ServiceContext& c) {
+    std::vector<Offer> offers;
+    std::vector<Override> others(c.overrides.begin(), c.overrides.end());
+    for (const Override* next = &o; next; next = override_behind(o, others, c)) {
+        offers.push_back(end_offer(offers.empty() ? condition : "and then", *next, s, c));
+        std::erase_if(others, [id = next->id](const Override& other) { return other.id == id; });
+    }
+    return offers;
+}
+
 /// The `force up` of a site that is answered and fails. Returns null if there is none.
 const Override* harmful_force(const ServiceState& s, const ServiceContext& c) {
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
@@ -49,11 +76,11 @@ std::vector<Offer> ways_to_healthy_site(const ServiceState& s, const ServiceCont
         return e.observed.readiness == Readiness::ready && !e.excluded;
     });
     if (const Override* o = has_healthy_site ? nullptr : needless_exclusion(s, c))
-        return {end_offer(sends_traffic, *o, s, c)};
+        return end_offers(sends_traffic, *o, s, c);
     if (!has_healthy_site || s.outage.all_down) return raised_weights(s, c);
     const Override* o = harmful_force(s, c);
     if (!o && s.frozen) o = freezing_override(c);
-    return o ? std::vector{end_offer(allows_failover, *o, s, c)} : std::vector<Offer>();
+    return o ? end_offers(allows_failover, *o, s, c) : std::vector<Offer>();
 }
 
 std::vector<Offer> ways_to_primary(const ServiceState& s, const ServiceContext& c) {
@@ -62,10 +89,10 @@ std::vector<Offer> ways_to_primary(const ServiceState& s, const ServiceContext& 
     const bool works = !failure_for_clients(s, c, from);
     const bool only_held = answer_is_error(s, c) ? works && !exclusion : primary_has_left(s, c, from);
     if (const Override* freeze = s.frozen && only_held ? freezing_override(c) : nullptr)
-        return {end_offer("to let the traffic follow the primary", *freeze, s, c)};
+        return end_offers("to let the traffic follow the primary", *freeze, s, c);
     std::vector<Offer> offers;
     if (exclusion && works)
-        offers.push_back(end_offer("to serve from " + c.datacenter(from) + " again", *exclusion, s, c));
+        offers = end_offers("to serve from " + c.datacenter(from) + " again", *exclusion, s, c);
     const auto standby = best_standby(s, c);
     // An exclusion starts no hook, and `failover.after` only delays one.
     const auto coming = coming_failover(s, c);
@@ -77,7 +104,7 @@ std::vector<Offer> ways_to_primary(const ServiceState& s, const ServiceContext& 
     if (!offers.empty() || works) return offers;
     const Override* o = override_against_failover(s, c);
     if (!o && standby && !open_switch(s, c) && !s.absence.no_primary) o = harmful_force(s, c);
-    return o ? std::vector{end_offer(allows_failover, *o, s, c)} : offers;
+    return o ? end_offers(allows_failover, *o, s, c) : offers;
 }
 
 } // namespace
@@ -98,12 +125,11 @@ void add_offer(std::vector<Offer>& offers, std::string condition, const Order& o
 
 std::vector<Offer> ways_out(const ServiceState& s, const ServiceContext& c) {
     if (const Override* freeze = held_switch(s, c) ? freezing_override(c) : nullptr)
-        return {end_offer("to let the switch continue", *freeze, s, c)};
+        return end_offers("to let the switch continue", *freeze, s, c);
     if (!c.service.follows_primary()) return ways_to_healthy_site(s, c);
     if (s.followed) return ways_to_primary(s, c);
     const Override* freeze = s.frozen && s.claims.claimed ? freezing_override(c) : nullptr;
-    return freeze ? std::vector{end_offer("to let the traffic follow the primary", *freeze, s, c)}
-                  : std::vector<Offer>();
+    return freeze ? end_offers("to let the traffic follow the primary", *freeze, s, c) : std::vector<Offer>();
 }
 
 const Override* needless_exclusion(const ServiceState& s, const ServiceContext& c) {

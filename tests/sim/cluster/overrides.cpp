@@ -105,6 +105,28 @@ TEST_CASE("L19: the offered commands lead past a drain and a freeze") {
     CHECK(s.answers("ns3", "shop") == "west");
 }
 
+TEST_CASE("L19: the offered commands end every override that hides another") {
+    for (const bool freezes : {true, false}) {
+        StatelessShop s;
+        const std::string site = freezes ? "" : "west";
+        set_override(s, freezes ? OverrideKind::freeze : OverrideKind::drain, site);
+        const policies::SetOverride second{.scope = {shop_title, site},
+                                           .reason = "work",
+                                           .force = true,
+                                           .kind =
+                                               freezes ? OverrideKind::freeze : OverrideKind::maintenance};
+        REQUIRE(s.command("ns3", second).accepted);
+        s.target(web_east, saying::refused());
+        s.pager.runs(1min);
+        for (const std::string& line : offered_commands(s.report("ns3"))) {
+            const policies::Command command = parse_command(line);
+            CHECK_MESSAGE(s.command("ns3", command.what, command.while_frozen).accepted, line);
+        }
+        s.pager.runs(10s);
+        CHECK(s.answers("ns3", "shop") == "west");
+    }
+}
+
 TEST_CASE("L19: the failure of a site that is forced up is an alarm, an outage and downtime") {
     StatelessShop s;
     set_override(s, OverrideKind::force_up, "east");
