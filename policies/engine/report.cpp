@@ -173,9 +173,10 @@ double endpoint_share(const AnswerPlan& plan, std::span<const double> of_choices
 EndpointReport report_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e, Candidate k,
                          double share) {
     const EndpointState& state = s.endpoints[e];
+    const bool is_forced = is_forced_up(c, e);
     EndpointReport r{.datacenter = c.model.datacenter_of(c.service, e).name,
-                     .application = state.assessment.application,
-                     .stateful = state.assessment.stateful,
+                     .application = is_forced ? state.observed.application : state.assessment.application,
+                     .stateful = is_forced ? state.observed.stateful : state.assessment.stateful,
                      .fit = state.fit,
                      .excluded = state.excluded,
                      .braked = state.brake.keeps,

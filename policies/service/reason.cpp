@@ -45,7 +45,9 @@ std::string standing_reason(const Turn& t, const AnswerPlan& plan) {
     for (EndpointIndex e = 0; e < share.size(); ++e) {
         if (share[e] == 0) continue;
         const EndpointState& state = t.s.endpoints[e];
-        if (state.fit) fit.push_back(t.datacenter(e));
+        if (is_forced_up(t.c, e) && state.observed.readiness == Readiness::unready)
+            add_sentence(other, t.datacenter(e) + " is unhealthy, and forced up");
+        else if (state.fit) fit.push_back(t.datacenter(e));
         else if (state.delays.last_resort)
             add_sentence(other, "no other site is healthy, so " + t.datacenter(e) + " is used");
         else if (state.readiness == Readiness::undecided)

@@ -134,6 +134,8 @@ TEST_CASE("L19: the failure of a site that is forced up is an alarm, an outage a
     s.pager.runs(1min);
     CHECK(shop_report(s).failing);
     CHECK(shop_report(s).endpoints[0].fit);
+    CHECK(shop_report(s).endpoints[0].application == policies::Readiness::unready);
+    CHECK(mentions(shop_report(s).reason, "east is unhealthy"));
     CHECK(mentions(s.alarm("ns3", "endpoint_unfit"), "connection refused"));
     CHECK(s.controller("ns3")->engine().client_view(0, s.clock("ns3")).sites[0].failing_since);
     CHECK(follow_first_offer(s) == "fairwayctl force off --datacenter east");
