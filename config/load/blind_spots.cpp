@@ -99,7 +99,8 @@ void review_failure_rates(const Binding& b) {
             b.problems.warning(b.services[i].name,
                                "`max_failure_rate` of the check `" + check.name + "` does not apply to " +
                                    service.title() +
-                                   ", because the service or its group has a stateful tier or hooks");
+                                   ", because the service or its group has a stateful tier or hooks. Nor "
+                                   "does it apply to other services at the same targets");
         };
         for (const auto* tier : {&service.application, &service.stateful})
             if (*tier) each_check(**tier, review);

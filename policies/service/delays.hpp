@@ -14,8 +14,8 @@ struct Delays {
     std::optional<Instant> failing_since{}; ///< The present outage began then.
     /// No majority of the cluster has seen the last outage, so `damping` is not shared.
     bool is_lone = false;
-    bool last_resort = false;            ///< The endpoint has failed, works again, and is used at once.
-    bool last_resort_told = false;       ///< That use has been logged.
+    bool last_resort = false;      ///< The endpoint has failed, works again, and is used at once.
+    bool last_resort_told = false; ///< That use has been logged.
 
     void hold_until(Instant end) { held_until = std::max(held_until.value_or(Instant{}), end); }
     bool binds_others() const { return damping.suppressed && !is_lone; }

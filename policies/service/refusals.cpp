@@ -109,7 +109,7 @@ std::string cannot_switch(const ServiceState& s, const ServiceContext& c, Switch
     if (s.running && (!s.running->waits() || s.running->to == dc))
         return "switch " + s.running->id + " is under way (" + std::string(step_text(*s.running)) +
                "). Approve it, or wait for it to finish";
-    if (const std::string other = moved_by_another(s, c); !other.empty()) return other;
+    if (std::string other = moved_by_another(s, c); !other.empty()) return other;
     if (const DetachedHook* hook = detached_hook(c))
         return "a hook of switch " + hook->switch_id +
                " still runs, although its service or its target is not configured any more. Wait for it to "

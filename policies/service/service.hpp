@@ -230,7 +230,7 @@ struct Turn {
     std::string why;                   ///< the latest reason: one of `causes`, or a decision of its own
     std::vector<std::string> evidence; ///< behind `why`
     std::vector<Cause> causes{};
-    bool news = false; ///< what the plan rests on is another, even if the plan is the same
+    bool news = false;            ///< what the plan rests on is another, even if the plan is the same
     bool outdates_reason = false; ///< A fact has changed that the reason of the answer may name.
     std::optional<Instant> fault;
     bool latched = false;     ///< something durable changed that the plan rests on

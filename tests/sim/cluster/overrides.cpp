@@ -27,7 +27,7 @@ class StatelessShop : public ClusterStory {
 };
 
 policies::CommandResult set_override(ClusterStory& s, OverrideKind kind, const std::string& site = "") {
-    const auto result = s.command(
+    auto result = s.command(
         "ns3", policies::SetOverride{.scope = {"", site}, .reason = "work", .force = true, .kind = kind});
     REQUIRE_MESSAGE(result.accepted, result.message);
     return result;

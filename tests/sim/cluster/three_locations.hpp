@@ -26,7 +26,7 @@ class ThreeLocations : public ClusterStory {
         hooks_end_with_process = runbook().verifies = true;
         runbook().shipped_fence = fence;
         pager.runs(1min);
-        REQUIRE((not_ready() == "" || mentions(yaml, "failover: approval")));
+        REQUIRE((not_ready().empty() || mentions(yaml, "failover: approval")));
     }
 
     Pager pager{*this};

@@ -126,12 +126,12 @@ class Stage {
     Period views_differ; ///< a path or a check of one node is broken
     Fact pair_linked;
     bool has_stepped_clock = false; ///< The judge of downtime compares times of the wall clock.
-    Period site_link_faults; ///< both links between two sites
+    Period site_link_faults;        ///< both links between two sites
     Period public_link_faults, public_uplink_faults, private_link_faults, power_switch_faults;
     Period hook_faults, etcd_faults, isolations, drills, freezes, doubts, name_changes;
-    Moment disturbed = long_ago;   ///< the latest start or end of what G6 counts as a second fault
-    Moment changed = long_ago;     ///< the latest event, or end of one
-    Moment thawed = long_ago;      ///< the latest command with --while-frozen
+    Moment disturbed = long_ago;           ///< the latest start or end of what G6 counts as a second fault
+    Moment changed = long_ago;             ///< the latest event, or end of one
+    Moment thawed = long_ago;              ///< the latest command with --while-frozen
     Moment waited_for_operator = long_ago; ///< the latest request for an approval
     bool votes_failed = false;     ///< faults of name servers have overlapped, so a wrong vote may have won
     bool state_lost = false;       ///< a disk or a node is gone for good
