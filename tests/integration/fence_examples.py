@@ -14,7 +14,7 @@ from lab.bmc import Bmc
 from lab.runbook import Runbook
 from lab.web import Request, WebServer
 
-EXAMPLES = dict(re.findall(r"```text\n# (fence_\w+): .*?\n(.*?)```", (ROOT / "docs/hooks.md").read_text(), re.S))
+EXAMPLES = dict(re.findall(r"```text\n# (fence_\w+): .*?\n(.*?)```", (ROOT / "docs/fencing.md").read_text(), re.S))
 SYSTEM, GUEST, SESSION = "/redfish/v1/Systems/1", "/api2/json/nodes/second/qemu/101/status", "session-key"
 
 
