@@ -25,7 +25,7 @@ from chaos.violation import Violation  # noqa: E402
 from lab import Skip, needs_namespaces, needs_root  # noqa: E402
 
 DEPLOYMENT = "postgresql"
-PAGES = [ROOT / "docs" / name for name in ("adopting.md", "walkthrough.md", "pair.md", "postgresql.md")]
+PAGES = [page for page in sorted((ROOT / "docs").glob("*.md")) if "<!-- recorded: " in page.read_text()]
 BLOCK = re.compile(r"^(?P<head>(?P<indent> *)<!-- recorded: (?P<name>\S+) -->\n *```\w+\n)(?P<text>.*?)(?=^ *```)", re.M | re.S)
 # Times, durations, versions and counts. A number within a name, such as ns2, does not vary.
 VARYING = re.compile(r"(?:[-+]?\b\d[\w.:/+-]*(?: (?:ms|s|min)\b)? ?)+")

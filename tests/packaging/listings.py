@@ -4,6 +4,8 @@
 A code block that follows the line `<!-- listing: PATH -->` must equal that file. Each step of a deployment and each file of its machines
 must be quoted or linked in a guide to which the deployment's README.md links. That covers all files that differ from it only in the
 names, locations and addresses of the machines.
+
+docs/by-hand.md must suffice on its own: it prints the steps and the main files of two deployments, and runs those steps in their order.
 """
 
 import pathlib
@@ -16,7 +18,8 @@ from links import resolved
 from markdown_pages import LISTING, ROOT, Page, project_pages
 
 DEPLOYMENTS = "packaging/deployments"
-README_FILE = f"{DEPLOYMENTS}/three-locations/files/name-servers/etc/fairway/fairway.yaml"
+BY_HAND = {"Three locations": "three-locations", "A pair": "postgresql"}  # the deployment of each section of by-hand.md
+MAIN_FILES = ("machines", "parent.zone", "files/name-servers/etc/fairway/fairway.yaml")
 
 
 def listings_of(page: Page) -> Iterator[tuple[int, str, str]]:
@@ -63,9 +66,17 @@ def problems(root: pathlib.Path) -> list[str]:
     return found
 
 
-def readme_problems() -> Iterator[str]:
-    if README_FILE not in [path for _, path, _ in listings_of(Page(ROOT / "README.md"))]:
-        yield f"README.md: does not quote {README_FILE}"
+def by_hand_problems(page: Page) -> Iterator[str]:
+    printed = {text for _, _, text in listings_of(page)}
+    for heading, name in BY_HAND.items():
+        folder = ROOT / DEPLOYMENTS / name
+        steps = sorted(str(file.relative_to(folder)) for file in folder.glob("steps/*"))
+        section = page.prose.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+        if re.findall(r"`sh -e (steps/\S+)`", section) != steps:
+            yield f"docs/by-hand.md: '{heading}' does not run the steps of {name} in their order"
+        for path in (*steps, *MAIN_FILES):
+            if (folder / path).read_text() not in printed:
+                yield f"docs/by-hand.md: does not quote {DEPLOYMENTS}/{name}/{path}"
 
 
 def check_the_checker() -> None:
@@ -89,7 +100,7 @@ def check_the_checker() -> None:
 
 def main() -> int:
     check_the_checker()
-    found = [*problems(ROOT), *readme_problems()]
+    found = [*problems(ROOT), *by_hand_problems(Page(ROOT / "docs/by-hand.md"))]
     print("\n".join(found) or "Every listing equals its file.")
     return 1 if found else 0
 
