@@ -16,6 +16,7 @@ from lab.web import Request, WebServer
 
 PLACES = {"ns1": "east", "ns2": "west", "ns3": "eu", "ns4": "cloud"}
 BATCH = f"batch.{ZONE}"
+ROLLOUT = "Rolling out a configuration"  # the section of changes.md
 DATABASES = 13  # each fails over once, because a datacenter that returns a second time is held out for 10 minutes (L5)
 # The shipped common.sh reads the node's sites.conf, and fails for a datacenter that this lacks. host[] is the site's directory.
 HOOK = """#!/bin/bash
@@ -43,6 +44,9 @@ class World:
 
     def __init__(self, lab: Lab) -> None:
         self.lab, self.page = lab, Page("cluster-operations.md")
+        rollout = {place: block for place, block in Page("changes.md").blocks.items() if place[0] == ROLLOUT}
+        self.page.blocks |= rollout
+        self.page.unused |= set(rollout)
         self.etcd = Etcd(lab, first=30).start()
         self.sites = {site: lab.address(number) for number, site in enumerate(("east", "west", "eu"), 1)}
         self.databases = [f"db{number}" for number in range(DATABASES)]
@@ -171,11 +175,9 @@ class World:
         first, _, lost = self.etcd.members
         lost.process.stop(within=20)
         shutil.rmtree(lost.home)
-        words = {"https://10.1.0.9:2379": first.url, " ETCDCTL_CACERT=/etc/etcd/etcd-ca.pem": "", " ETCDCTL_USER=root:PASSWORD": "",
-                 "add ns3": f"add {lost.name}", "https://10.3.0.9:2380": lost.peer_url}
-        export, listing, *changes = self.page.commands(section, step)
-        rows = self.shell(f"{export}\n{listing}", self.lab.directory, words).splitlines()
-        words["remove ID"] = "remove " + next(row for row in rows if lost.peer_url in row).partition(",")[0]
+        words = {"https://10.1.0.9:2379": first.url, " ETCDCTL_CACERT=/etc/etcd/etcd-ca.pem": "", " ETCDCTL_USER=root:ETCD_ROOT_PASSWORD": "",
+                 "add ns3": f"add {lost.name}", "https://10.3.0.9:2380": lost.peer_url, "//10.3.0.9:2380": lost.peer_url}
+        export, *changes = (command for command in self.page.commands(section, step) if command.startswith(("export ", "etcdctl ")))
         for command in changes:
             self.shell(f"{export}\n{command}", self.lab.directory, words, ETCDCTL_COMMAND_TIMEOUT="20s")
         self.etcd.options += ["--initial-cluster-state", "existing"]

@@ -15,7 +15,7 @@ from . import on_call
 from .layout import RUN_ON
 from .scenario import RECOVERY, Job, Scenario
 
-PAGE, HEADING = ROOT / "docs/cluster-operations.md", "## Replacing a node\n"
+PAGE, HEADING = ROOT / "docs/cluster-operations.md", "### Replacing a node\n"
 NODE = "ns3"  # the one that the manual replaces
 
 
@@ -31,7 +31,7 @@ class ReplacementJob(Job):
 
 def printed_commands() -> list[tuple[str, str]]:
     """Each block of the section, once for each machine that its first line names."""
-    section = PAGE.read_text().partition(HEADING)[2].partition("\n## ")[0]
+    section = PAGE.read_text().partition(HEADING)[2].partition("\n### ")[0]
     blocks = [textwrap.dedent(block) for block in re.findall(r"^ *```sh\n(.*?)^ *```$", section, re.M | re.S)]
     if not blocks or not all(block.startswith(RUN_ON) for block in blocks):
         raise Failure(f"every block below '{HEADING.strip()}' in {PAGE} must begin with '{RUN_ON}'")
