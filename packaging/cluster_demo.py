@@ -4,11 +4,12 @@
 packaging/quickstart calls it. Everything lives in one temporary directory that is gone afterwards, like every process.
 """
 
-import os
-import signal
 import sys
 import time
+from collections.abc import Callable
+from functools import partial
 
+from demo_commands import serve, write_environment
 from stage import WWW, main, say
 from lab import Failure, Fairwayd, Lab, Nginx, check, equal, wait_until
 from lab.fairwayd import program
@@ -17,6 +18,7 @@ from lab.pki import authority, certificate
 
 PLACES = {"ns1": ("east", "127.0.1"), "ns2": ("west", "127.0.2"), "eye": ("cloud", "127.0.3")}  # .1 is the site, .53 the name server
 DNS, HTTP, CLUSTER, WEB = 5300, 9553, 9555, 8080
+STATUS_PAGE = f"Status page: http://127.0.2.53:{HTTP}/ (ns2; that of ns1 is at 127.0.1.53)"  # ns2 survives the loss of east
 CONFIG = """
 # The same on all nodes, except for node.name and for what stands in a directory of the demonstration.
 node: {name: $me}
@@ -79,6 +81,13 @@ class Cluster:
         say("All name servers are connected, and all datacenters are in rotation.")
         return self
 
+    def kill(self, datacenter: str) -> None:
+        """Kills its web server and its name server."""
+        self.sites[datacenter].kill()
+        for name, (place, _) in PLACES.items():
+            if place == datacenter and self.nodes[name].process.alive():
+                self.nodes[name].kill()
+
     def hears_all(self, name: str) -> bool:
         return all(node["heard"] for node in self.nodes[name].status()["cluster"]["nodes"])
 
@@ -90,25 +99,25 @@ class Cluster:
 
 
 def what_to_type(cluster: Cluster) -> str:
-    ctl = os.path.relpath(program("fairwayctl"))
-    names = "\n             ".join(f"alias {name}='{ctl} --socket {node.socket}'" for name, node in cluster.nodes.items())
-    east = f"{cluster.sites['east'].process.pid} {cluster.nodes['ns1'].process.pid}"
+    sockets = {name: node.socket for name, node in cluster.nodes.items()}
+    environment = write_environment(cluster.lab.directory, program("fairwayctl"), sockets["ns2"], **sockets)
     return f"""
-Fairway is running. In another terminal, from this directory:
+{STATUS_PAGE}
 
-             {names}
-  inspect    ns1 status --votes                # the nodes and their votes
-  query      dig @127.0.1.53 -p {DNS} {WWW} +short    # ns1; ns2 is 127.0.2.53, and the witness serves no queries
-  drain      ns1 drain --datacenter west --reason "test"
-             ns2 status                        # the drain is in force there, too
-             ns2 undrain --datacenter west     # and can be ended there
-  failure    kill -9 {cluster.sites['west'].process.pid}                     # the web server in west
-  outage     kill -9 {east}              # the web server in east, and ns1
+In another terminal:
+
+  setup      . {environment}    # provides demo, and fairwayctl for each node: ns1, ns2 and eye
+  inspect    ns1 status --votes              # the nodes and their votes
+  query      dig @127.0.2.53 -p {DNS} +short {WWW}    # ns2; ns1 is 127.0.1.53, and the witness eye serves no queries
+  drain      ns1 drain west --reason test
+             ns2 status                      # the drain is in force there, too
+             ns2 undrain west                # and can be ended there
+  failure    demo kill web west              # only the web server
+  outage     demo kill east                  # the web server, and ns1
              ns2 status --votes
-  recovery   kill -USR1 {os.getpid()}                   # restart what was killed
-  files      {cluster.lab.directory}/*.log and fairwayd-*/fairway.yaml
+  recovery   demo recover                    # restarts what is down
 
-Ctrl-C stops everything and removes {cluster.lab.directory}.
+The logs and each node's fairway.yaml are in {cluster.lab.directory}. Ctrl-C stops everything and removes that directory.
 """
 
 
@@ -124,8 +133,7 @@ def play(cluster: Cluster) -> None:
         cluster.until_answered("the drain has ended on all", set(cluster.sites), within=5)
         say("  The drain has ended on all nodes. Simulating the loss of east, including ns1.")
         began = time.monotonic()
-        cluster.sites["east"].kill()
-        ns1.kill()
+        cluster.kill("east")
         cluster.until_answered("the others leave east", {"west", "cloud"}, within=10)
         say(f"  East is out of rotation after {time.monotonic() - began:.1f} s. Restarting it.")
         cluster.start()
@@ -139,11 +147,11 @@ def play(cluster: Cluster) -> None:
 def show(lab: Lab, tour: bool) -> None:
     cluster = Cluster(lab).start()
     if tour:
+        say(STATUS_PAGE)
         return play(cluster)
-    signal.signal(signal.SIGUSR1, lambda *_: cluster.start())
-    print(what_to_type(cluster), flush=True)
-    while any(node.process.alive() for node in cluster.nodes.values()):
-        time.sleep(0.5)
+    commands: dict[str, Callable[[], object]] = {f"kill {name}": partial(cluster.kill, name) for name in cluster.sites}
+    commands |= {f"kill web {name}": site.kill for name, site in cluster.sites.items()} | {"recover": cluster.start}
+    serve(cluster.lab.directory, commands, lambda: any(node.process.alive() for node in cluster.nodes.values()), what_to_type(cluster))
     raise Failure("all name servers have exited")
 
 

@@ -4,11 +4,10 @@
 packaging/quickstart calls it. Everything lives in one temporary directory that is gone afterwards, like every process.
 """
 
-import os
-import signal
+import contextlib
 import sys
-import time
 
+from demo_commands import serve, write_environment
 from stage import DNS, HTTP, ROOT, SHOP, WWW, main, say
 from tour import play
 from lab import Failure, Fairwayd, Process, Site, wait_until
@@ -16,6 +15,7 @@ from lab.fairwayd import SANITIZERS, program
 
 CONFIG = ROOT / "packaging" / "examples" / "quickstart.yaml"
 ADDRESSES = {"east": "127.0.1.1", "west": "127.0.2.1"}
+STATUS_PAGE = f"Status page: http://{HTTP[0]}:{HTTP[1]}/"
 WEB, DATABASE = 8080, 5432
 PORTS = [DNS, HTTP] + [(address, port) for address in ADDRESSES.values() for port in (WEB, DATABASE)]
 
@@ -61,43 +61,66 @@ control: {{socket: "{self.socket}"}}
                 site.database.rejoin(other.database)
                 say(f"The database in {site.name} has rejoined as a standby ({site.database.rejoined_by}).")
 
+    def restart_lost_primary(self) -> None:
+        """Starts the last primary again if no standby replaces it, as after the loss of both datacenters."""
+        databases = [site.database for site in self.sites.values()]
+        if any(database.process.alive() for database in databases):
+            with contextlib.suppress(Failure):  # a failover may be about to promote the standby
+                wait_until("a database is primary", lambda: any(database.is_primary() for database in databases), 15)
+                return
+        site = self.sites[self.service(SHOP)["active"]]
+        if not site.database.process.alive():
+            site.database.restart()
+            say(f"Restarted the primary database in {site.name}.")
+
+    def recover(self) -> None:
+        """Returns when a failback would be accepted."""
+        self.restart_lost_primary()
+        self.bring_back()
+        say("Waiting until both datacenters are healthy. After a failure, that takes the hold-down of 30 s.")
+        wait_until("both datacenters are healthy", self.healthy, 60)
+
+    def healthy(self) -> bool:
+        endpoints = self.service(SHOP)["endpoints"]
+        roles = {endpoint["role"] for endpoint in endpoints}
+        return roles == {"primary", "standby"} and all(endpoint["fit"] for endpoint in endpoints)
+
 
 def what_to_type(demo):
-    ctl = os.path.relpath(program("fairwayctl"))
-    east, west = (f"{s.web.process.pid} {s.database.process.pid}" for s in (demo.east, demo.west))
+    environment = write_environment(demo.lab.directory, program("fairwayctl"), demo.socket)
+    dig = f"dig @{DNS[0]} -p {DNS[1]} +short"
     return f"""
-Fairway is running. In another terminal, from this directory:
+{STATUS_PAGE}
 
-             export FAIRWAY_SOCKET={demo.socket}
-  query      dig @{DNS[0]} -p {DNS[1]} {SHOP} +short     # follows the database's primary: {demo.east.address}
-             dig @{DNS[0]} -p {DNS[1]} {WWW} +short      # 70 % {demo.east.address}, 30 % {demo.west.address}
-  inspect    {ctl} status
-             {ctl} explain {SHOP} --client 192.0.2.1
-             curl -s http://{HTTP[0]}:{HTTP[1]}/metrics
-  drain      {ctl} drain --datacenter west --service {WWW} --reason "test"
-             {ctl} undrain --datacenter west --service {WWW}
-  outage     kill -9 {east}        # all of east (nginx and PostgreSQL); then query shop again
-             kill -9 {west}        # or west
-  recovery   kill -USR1 {os.getpid()}                # restart what was killed; a database rejoins as a standby
-             {ctl} failback {SHOP}
-  logs       {demo.lab.directory}/*.log
+In another terminal:
 
-Ctrl-C stops everything and removes {demo.lab.directory}.
+  setup      . {environment}    # provides fairwayctl and demo
+  query      {dig} {SHOP}    # follows the database's primary: {demo.east.address}
+             {dig} {WWW}     # 70 % {demo.east.address}, 30 % {demo.west.address}
+  inspect    fairwayctl status
+             fairwayctl explain shop --client 192.0.2.1
+  drain      fairwayctl drain www west --reason test
+             fairwayctl undrain www west
+  outage     demo kill east              # nginx and PostgreSQL; or west. shop fails over within seconds
+  recovery   demo recover                # restarts what is down; the old primary rejoins as a standby
+  failback   fairwayctl failback shop    # stops the primary in west, and promotes east
+             demo recover                # makes west a standby again
+
+The logs are in {demo.lab.directory}. Ctrl-C stops everything and removes that directory.
 """
 
 
 def stay(demo):
     """Until a signal ends us; a failure if the daemon ends by itself."""
-    signal.signal(signal.SIGUSR1, lambda *_: demo.bring_back())
-    print(what_to_type(demo), flush=True)
-    while demo.process.alive():
-        time.sleep(0.5)
+    commands = {**{f"kill {name}": site.kill for name, site in demo.sites.items()}, "recover": demo.recover}
+    serve(demo.lab.directory, commands, demo.process.alive, what_to_type(demo))
     raise Failure(f"fairwayd exited with status {demo.process.popen.returncode}")
 
 
 def show(lab, tour):
     demo = Demo(lab).open()
     if tour:
+        say(STATUS_PAGE)
         play(demo)
     else:
         stay(demo)
