@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """What changes cost those who ask: reloads, drains, failed sites and upgrades, one after the other under a steady load of DNS questions,
-beside the same load for as long without them. Prints tables for docs/performance.md.
+beside the same load for as long without them. Prints tables for docs/internals/measurements.md.
 
     tests/bench/changes.py [--build DIR] [--rates 20000,50000,100000] [--rounds 5] [--reloads 10] [--readers 60]
 

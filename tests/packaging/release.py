@@ -25,7 +25,7 @@ RELEASE = first(r"^  version: '(.*)'", "meson.build")
 def _(lab: Lab) -> None:
     chart = "packaging/helm/fairway/Chart.yaml"
     for pattern, file in ((r"^version: (.*)", chart), (r'^appVersion: "(.*)"', chart), (r"^## ([0-9.]+)", "CHANGELOG.md"),
-                          (r"^## Version ([0-9.]+)", "docs/upgrading.md"), (r"^\| ([0-9.]+) \|", "SECURITY.md"),
+                          (r"^### Version ([0-9.]+)", "docs/upgrading.md"), (r"^\| ([0-9.]+) \|", "SECURITY.md"),
                           (r"docker build --tag \S+:([0-9.]+)", "docs/kubernetes-deployment.md")):
         equal(first(pattern, file), RELEASE, file)
 
