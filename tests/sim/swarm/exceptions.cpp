@@ -14,7 +14,7 @@ std::span<const Exception> exceptions() {
         {empty_family, "Preview", "configuration.md", "If it has no healthy address of a family, that answer is empty"},
         {unhealthy_share, "Preview", "traffic.md", "Fairway first determines which endpoints are eligible, that is, healthy and not drained."},
         {adjusted_share, "Preview", "traffic.md", "## What changes a share"},
-        {frozen_share, "Preview", "overrides.md", "The published answers stay as they are, through failures, reloads and restarts."},
+        {frozen_share, "Preview", "walkthrough.md", "The published answers stay as they are, through failures, reloads and restarts."},
         {kept_share, "Preview", "traffic.md", "If no other datacenter is healthy, it keeps all its traffic."},
         {least_lag, "Preview", "internals/rules.md", "Without synchronous replication the least lag wins, and then the configured order."},
 
@@ -25,8 +25,8 @@ std::span<const Exception> exceptions() {
         {drill_move, "No needless move", "drills.md", "Fairway continues to probe east, but treats every probe as a timeout."},
         {majority_move, "No needless move", "internals/rules.md", "A latch has a sequence number that grows with each move, and the higher number wins."},
 
-        {frozen, "No needless outage", "overrides.md", "The published answers stay as they are, through failures, reloads and restarts."},
-        {forced_up, "No needless outage", "overrides.md", "Treated as healthy, regardless of its checks."},
+        {frozen, "No needless outage", "walkthrough.md", "The published answers stay as they are, through failures, reloads and restarts."},
+        {forced_up, "No needless outage", "walkthrough.md", "Treated as healthy, regardless of its checks."},
         {excluded, "No needless outage", "internals/rules.md", "`on_all_down` selects among those that no override excludes."},
         {weightless, "No needless outage", "traffic.md", "With 0 it is never chosen, even if all others are down."},
         {strict_branch, "No needless outage", "traffic.md", "If none of them is healthy, they stay in rotation"},
