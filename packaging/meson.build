@@ -91,26 +91,18 @@ endforeach
 # Names of pages that other people's files and notes may hold.
 pages = {
   '1-from-zero': 'getting-started',
-  '2-ttl-and-thresholds': 'failover-times',
-  '3-failover-times': 'failover-times',
+  '2-ttl-and-thresholds': 'checks',
+  '3-failover-times': 'traffic',
   '4-drills': 'drills',
   '5-runbook': 'runbook',
-  '6-reports': 'reports',
+  '6-reports': 'checks',
 }
 foreach name, page : pages
   install_symlink(name + '.md', pointing_to: '../docs' / page + '.md', install_dir: doc / 'guide')
 endforeach
 install_symlink('README.md', pointing_to: '../README.md', install_dir: doc / 'guide')
-# A symbolic link into another directory would break the relative links of the page.
-foreach name : ['rules', 'releasing']
-  configure_file(input: 'manual/moved.md.in', output: name + '.md', configuration: {'NAME': name}, install_dir: doc / 'docs')
-endforeach
-moved = {
-  'ttl-and-thresholds': 'failover-times',
-  'receivers': 'incidents',
-  'incident-reports': 'incidents',
-  'disasters': 'performance',
-}
-foreach name, page : moved
-  install_symlink(name + '.md', pointing_to: page + '.md', install_dir: doc / 'docs')
+# A stub for each removed page. Reading their list as an input makes Meson configure again when it changes.
+stubs = [python, '-B', files('manual/stubs.py')]
+foreach name : run_command(stubs, check: true).stdout().split()
+  configure_file(input: 'manual/moved.txt', output: name, command: stubs + [name], capture: true, install_dir: doc / 'docs')
 endforeach

@@ -15,6 +15,10 @@ from collections.abc import Iterator
 from markdown_pages import ROOT, Page, project_pages
 
 
+def is_external(link: str) -> bool:
+    return bool(re.match(r"[a-z][a-z0-9+.-]*:", link))
+
+
 def resolved(page: Page, link: str) -> pathlib.Path:
     file = urllib.parse.unquote(link.partition("#")[0])
     return pathlib.Path(os.path.normpath(page.path.parent / file)) if file else page.path
@@ -24,7 +28,7 @@ def broken_links(root: pathlib.Path, pages: list[Page]) -> Iterator[str]:
     anchors = {page.path: page.anchors() for page in pages}
     for page in pages:
         for line, link in page.links():
-            if re.match(r"[a-z][a-z0-9+.-]*:", link):
+            if is_external(link):
                 continue
             target, anchor = resolved(page, link), link.partition("#")[2]
             place = f"{page.path.relative_to(root)}:{line}: {link}"

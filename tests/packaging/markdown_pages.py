@@ -25,10 +25,16 @@ def blanked(match: re.Match[str]) -> str:
     return "\n" * match[0].count("\n")
 
 
+def unused_anchor(title: str, used: set[str]) -> str:
+    """The anchor that GitHub gives to a heading."""
+    name = re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-")
+    return next(a for n in range(len(used) + 1) if (a := f"{name}-{n}" if n else name) not in used)
+
+
 class Page:
-    def __init__(self, path: pathlib.Path) -> None:
+    def __init__(self, path: pathlib.Path, text: str | None = None) -> None:
         self.path = path
-        self.text = path.read_text()
+        self.text = path.read_text() if text is None else text
         self.blocks: list[Block] = []
         for fence in FENCE.finditer(self.text):
             self.add_block(self.text.count("\n", 0, fence.start()), fence[2].strip(), fence[3])
@@ -61,8 +67,7 @@ class Page:
         """The anchors that GitHub gives to the headings, and those written in HTML."""
         found = set(re.findall(r'<a (?:id|name)="([^"]+)"', self.prose))
         for title in re.findall(r"^#+ +(.+?) *$", self.prose, re.M):
-            name = re.sub(r"[^\w -]", "", re.sub(r"\]\([^)]*\)", "", title).lower()).replace(" ", "-")
-            found.add(next(a for n in range(len(found) + 1) if (a := f"{name}-{n}" if n else name) not in found))
+            found.add(unused_anchor(re.sub(r"\]\([^)]*\)", "", title), found))
         return found
 
     def links(self) -> list[tuple[int, str]]:

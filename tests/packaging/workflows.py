@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The GitHub workflows: actionlint accepts them, only a release can write, and together they run every test program."""
+"""The GitHub workflows: actionlint accepts them, only publishing jobs can write, and together they run every test program."""
 
 import pathlib
 import re
@@ -20,11 +20,11 @@ BUILD_SECONDS = 1800  # allowed for each build of a part
 SLOWDOWN = 3  # allowed for sanitizers and a slow machine
 
 
-@story("only the job that publishes a release can write, and changes run the first two tiers")
+@story("only the jobs that publish a release or the site can write, and changes run the first two tiers")
 def _(lab: Lab) -> None:
     for name, workflow in WORKFLOWS.items():
         equal(workflow["permissions"], {"contents": "read"}, f"permissions of {name}")
-        equal([job for job, settings in workflow["jobs"].items() if "permissions" in settings], ["publish"] if name == "release" else [],
+        equal([job for job, settings in workflow["jobs"].items() if "permissions" in settings], ["publish"] if name in ("release", "site") else [],
               f"jobs of {name} with other permissions")
     equal([job["with"].get("options", "") for job in WORKFLOWS["tests"]["jobs"].values()], ["", "--full"], "options")
 
@@ -38,6 +38,13 @@ def _(lab: Lab) -> None:
     equal(release["jobs"]["results"]["steps"][-1]["run"], "./tests/run --release --check", "the check of the results")
     scripts = "".join(step.get("run", "") for step in release["jobs"]["publish"]["steps"])
     equal(re.findall(r"ghcr\.io/[^\"]*", scripts), ["ghcr.io/${GITHUB_REPOSITORY_OWNER,,}"], "places in the registry")
+
+
+@story("the site is published only on request, and its job can write nothing else")
+def _(lab: Lab) -> None:
+    site = WORKFLOWS["site"]
+    equal(list(site[True]), ["workflow_dispatch"], "events")
+    equal(site["jobs"]["publish"]["permissions"], {"pages": "write", "id-token": "write"}, "permissions")
 
 
 @story("the parts of --all run every program once, and each fits the time limit even if its programs run one at a time")

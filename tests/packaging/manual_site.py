@@ -1,0 +1,99 @@
+#!/usr/bin/python3
+"""packaging/build-site builds without a warning, and the site is complete without a network or the repository."""
+
+import html.parser
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import urllib.parse
+
+from links import is_external
+from markdown_pages import ROOT, Page
+
+sys.path.append(str(ROOT / "tests"))
+from lab import Lab, check, equal, story, tell  # noqa: E402
+
+PARTS = ["Start", "Install", "Traffic and DNS", "Databases", "Operate", "Reference"]
+
+
+class Html(html.parser.HTMLParser):
+    def __init__(self, path: pathlib.Path) -> None:
+        super().__init__()
+        self.anchors: set[str] = {""}
+        self.links: list[str] = []
+        self.resources: list[str] = []  # what the browser loads with the page
+        self.feed(path.read_text())
+
+    def handle_starttag(self, tag: str, attributes: list[tuple[str, str | None]]) -> None:
+        for name, value in attributes:
+            if name == "id":
+                self.anchors.add(value or "")
+            elif name in ("href", "src"):
+                (self.links if tag == "a" else self.resources).append(value or "")
+
+
+def build(directory: pathlib.Path) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([ROOT / "packaging" / "build-site", directory], capture_output=True, text=True, timeout=600)
+
+
+class Site:
+    def __init__(self, lab: Lab) -> None:
+        self.root = lab.directory / "site"
+        self.result = build(self.root)
+        self.pages = {path: Html(path) for path in self.root.rglob("*.html")}
+
+
+@story("it builds without a warning", stop=True)
+def _(site: Site) -> None:
+    equal((site.result.returncode, site.result.stderr), (0, ""), "packaging/build-site")
+
+
+@story("the sidebar has the six parts, and every page of the manual once")
+def _(site: Site) -> None:
+    sidebar = (site.root / "index.html").read_text().partition("<nav ")[2].partition("</nav>")[0]
+    equal(re.findall(r'class="caption-text">(.*?)<', sidebar), PARTS, "parts")
+    equal(sorted(re.findall(r'href="([\w-]+)\.html"', sidebar)), sorted(p.stem for p in ROOT.glob("docs/*.md") if p.stem != "README"), "pages")
+
+
+@story("every link resolves within the site, and no page loads anything from the network")
+def _(site: Site) -> None:
+    broken = []
+    for path, page in site.pages.items():
+        for link in [*page.resources, *(link for link in page.links if not is_external(link))]:
+            url = urllib.parse.urlsplit(link)
+            target = pathlib.Path(os.path.normpath(path.parent / urllib.parse.unquote(url.path))) if url.path else path
+            found = url.fragment in site.pages[target].anchors if target in site.pages else target.is_file()
+            if url.netloc or not found or not target.is_relative_to(site.root):
+                broken.append(f"{path.relative_to(site.root)}: {link}")
+    equal(broken, [], "broken links")
+    equal([path for path in site.root.rglob("*") if path.is_symlink()], [], "symbolic links")
+    equal([path for path in site.root.rglob("*.css") if re.search(r"""url\(["']?(https?:)?//""", path.read_text())], [], "remote fonts or images")
+
+
+@story("headings have the anchors of the Markdown files, and removed pages have their stubs")
+def _(site: Site) -> None:
+    for path in ROOT.glob("docs/*.md"):
+        built = site.pages[site.root / f"{'index' if path.stem == 'README' else path.stem}.html"]
+        equal(Page(path).anchors() - built.anchors, set(), f"anchors that {path.name} has lost")
+    check("when-a-node-abstains" in site.pages[site.root / "pair.html"].anchors, "the stub of pair.md")
+
+
+@story("the search finds a page of the manual, and not a stub")
+def _(site: Site) -> None:
+    index = json.loads((site.root / "searchindex.js").read_text().removeprefix("Search.setIndex(").removesuffix(")"))
+    equal([index["docnames"][page] for page, _ in index["alltitles"]["Why not Patroni?"]], ["questions"], "pages with that heading")
+    check(index["docnames"].index("pair") not in index["terms"]["abstain"] + index["titleterms"]["abstain"], "the stub of pair.md is indexed")
+
+
+@story("a directory with other files is not replaced")
+def _(site: Site) -> None:
+    other = site.root.with_name("other")
+    other.mkdir()
+    (other / "notes").touch()
+    equal((build(other).returncode, os.listdir(other)), (2, ["notes"]), "status and files")
+
+
+tell(Site)
