@@ -23,10 +23,11 @@ highlight_language = "none"
 
 html_title = "Fairway manual"
 html_theme = "sphinx_rtd_theme"
-html_theme_options = {"navigation_depth": 2}
+html_theme_options = {"navigation_depth": 2, "sticky_navigation": False}
 html_static_path = ["static"]
 html_css_files = ["fairway.css"]
-html_search_scorer = str(ROOT / "packaging" / "site" / "scorer.js")
+templates_path = ["templates"]
+html_additional_pages = {"search": "search.html"}
 html_copy_source = html_show_copyright = html_show_sphinx = html_use_index = False
 
 
@@ -55,7 +56,27 @@ def highlight_leniently(_app: Sphinx, page: nodes.document) -> None:
         block["force"] = True
 
 
+def text_of(section: nodes.section) -> str:
+    """A line for each paragraph, table row and code block, without those of its subsections."""
+    blocks = (node for child in section[1:] if not isinstance(child, nodes.section)
+              for node in child.findall(lambda node: isinstance(node, (nodes.paragraph, nodes.row, nodes.literal_block))))
+    return "\n".join(" ".join(block.astext().split()) for block in blocks if not isinstance(block.parent, nodes.entry))
+
+
+def write_sections(app: Sphinx, error: Exception | None) -> None:
+    """The index of static/search.js. Pages for developers, READMEs of the sources and the steps of old upgrades rank lower."""
+    if error:
+        return
+    sections = [{"address": f"{name}.html#{section['ids'][0]}", "page": app.env.titles[name].astext(), "title": section[0].astext(),
+                 "text": text_of(section), "weight": 0.5 if "/" in name or section["ids"][0].startswith("version-") else 1}
+                for name in sorted(app.env.found_docs - {"index"}) if "nosearch" not in app.env.metadata[name]
+                for section in app.env.get_doctree(name).findall(nodes.section)]
+    pathlib.Path(app.outdir, "sections.js").write_text(f"const SECTIONS = {json.dumps(sections)};\n")
+
+
 def setup(app: Sphinx) -> None:
+    app.connect("builder-inited", lambda app: setattr(app.builder, "search", False))
+    app.connect("build-finished", write_sections)
     # Sphinx collects the headings and the images at priority 500.
     for step in (name_sections, rewrite_links, highlight_leniently):
         app.connect("doctree-read", step, priority=100)

@@ -2,7 +2,6 @@
 """packaging/build-site builds without a warning, and the site is complete without a network or the repository."""
 
 import html.parser
-import json
 import os
 import pathlib
 import re
@@ -15,8 +14,11 @@ from markdown_pages import ROOT, Page
 
 sys.path.append(str(ROOT / "tests"))
 from lab import Lab, check, equal, story, tell  # noqa: E402
+from lab.chromium import Chromium  # noqa: E402
 
 PARTS = ["Start", "Install", "Traffic and DNS", "Databases", "Operate", "Reference"]
+QUESTIONS = {"Why not Patroni?": "questions.html#why-not-patroni", "ports": "requirements.html#ports",
+             "How do I test the fence?": "drills.html#test-the-fence", "old primary": "walkthrough.html#5-bring-the-old-primary-back"}
 
 
 class Html(html.parser.HTMLParser):
@@ -41,7 +43,7 @@ def build(directory: pathlib.Path) -> subprocess.CompletedProcess[str]:
 
 class Site:
     def __init__(self, lab: Lab) -> None:
-        self.root = lab.directory / "site"
+        self.lab, self.root = lab, lab.directory / "site"
         self.result = build(self.root)
         self.pages = {path: Html(path) for path in self.root.rglob("*.html")}
 
@@ -81,11 +83,17 @@ def _(site: Site) -> None:
     check("when-a-node-abstains" in site.pages[site.root / "pair.html"].anchors, "the stub of pair.md")
 
 
-@story("the search finds a page of the manual, and not a stub")
+@story("opened from files in a browser, the search leads to the section that answers a question, and never to a stub")
 def _(site: Site) -> None:
-    index = json.loads((site.root / "searchindex.js").read_text().removeprefix("Search.setIndex(").removesuffix(")"))
-    equal([index["docnames"][page] for page, _ in index["alltitles"]["Why not Patroni?"]], ["questions"], "pages with that heading")
-    check(index["docnames"].index("pair") not in index["terms"]["abstain"] + index["titleterms"]["abstain"], "the stub of pair.md is indexed")
+    browser = Chromium(site.lab)
+
+    def found(query: str) -> list[str]:
+        browser.go(f"{(site.root / 'search.html').as_uri()}?q={urllib.parse.quote_plus(query)}")
+        return browser.js('[...document.querySelectorAll("#results a")].map((a) => a.getAttribute("href"))')
+    for query, section in QUESTIONS.items():
+        check(section in (best := found(query)[:3]), f"{query}: found {best}")
+    equal([link for link in found("when a node abstains") if link.startswith("pair.html")], [], "stubs")
+    equal(found("") + found("the") + found("<xyzzy>"), [], "results without a match")
 
 
 @story("a directory with other files is not replaced")
