@@ -103,7 +103,7 @@ In another terminal:
              fairwayctl undrain www west
   outage     demo kill east              # nginx and PostgreSQL; or west. shop fails over within seconds
   recovery   demo recover                # restarts what is down; the old primary rejoins as a standby
-  failback   fairwayctl failback shop    # stops the primary in west, and promotes east
+  failback   fairwayctl failback shop    # after a failover: stops the primary in west, and promotes east
              demo recover                # makes west a standby again
 
 The logs are in {demo.lab.directory}. Ctrl-C stops everything and removes that directory.
