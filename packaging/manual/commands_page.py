@@ -8,16 +8,14 @@ from descriptions import Help, Row, commands_of
 from markdown_text import NOTICE, guide_links, wrapped
 
 GUIDES = {
-    "incidents": "status history incidents report test-page",
-    "cluster": "cluster",
+    "walkthrough": "status history incidents report drain undrain maintenance force freeze unfreeze",
+    "cluster-operations": "cluster",
     "troubleshooting": "explain zone",
-    "latency": "latency",
-    "real-user-measurement": "latency-map",
-    "overrides": "drain undrain maintenance force freeze unfreeze",
+    "latency": "latency latency-map",
     "releases": "weight",
     "runbook": "failover failback switch approve preflight rejoin",
-    "drills": "what-if drill",
-    "configuration": "reload check-config",
+    "drills": "what-if drill test-page",
+    "changes": "reload check-config",
     "upgrading": "upgrade version",
     "getting-started": "check-delegation help",
     "dnssec": "key",
@@ -35,7 +33,7 @@ INTRODUCTION = """\
 This page lists every command of `fairwayctl`, and the options of [`fairwayd`](#fairwayd). The same text is in `--help`.
 
 `fairwayctl` connects to the control socket of the daemon, which root and the members of the daemon's group may open (`fairway`, if it
-was installed from the package). With `--url` it uses remote control instead. [Concepts](concepts.md) defines the terms."""
+was installed from the package). With `--url` it uses remote control instead. The [glossary](glossary.md) defines the terms."""
 
 
 def prose(text: str) -> str:

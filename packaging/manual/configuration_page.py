@@ -9,23 +9,23 @@ EXAMPLES = pathlib.Path(__file__).with_name("section_examples.yaml")
 GUIDES = {
     "include": "files",
     "templates": "kubernetes",
-    "node": "cluster",
-    "cluster": "cluster cluster-operations",
+    "node": "cluster-operations",
+    "cluster": "by-hand cluster-operations",
     "kubernetes": "kubernetes",
     "dns": "security",
     "http": "api security",
     "control": "api security",
     "log": "troubleshooting",
-    "state": "incidents",
+    "state": "walkthrough upgrading",
     "probes": "performance",
-    "defaults": "failover-times",
-    "self_doubt": "concepts cluster",
-    "zones": "getting-started migration dnssec transfer certificates",
+    "defaults": "checks traffic",
+    "self_doubt": "requirements concepts",
+    "zones": "getting-started dnssec transfer certificates",
     "datacenters": "traffic latency",
-    "clients": "latency real-user-measurement",
-    "checks": "checks stores failover-times reports",
-    "services": "traffic postgresql runbook",
-    "brake": "concepts internals/rules",
+    "clients": "latency",
+    "checks": "checks stores",
+    "services": "traffic postgresql runbook fencing",
+    "brake": "checks internals/rules",
     "groups": "traffic",
     "rules": "traffic",
     "alerts": "incidents alarms",
@@ -35,7 +35,7 @@ INTRODUCTION = """\
 # Configuration reference
 
 This page lists every key of `fairway.yaml`. The same text is in fairway.yaml(5) and in the output of `fairwayctl check-config --keys`.
-[Concepts](concepts.md) defines the terms, and [Getting started](getting-started.md) builds a first configuration.
+The [glossary](glossary.md) defines the terms, and the [tutorial](getting-started.md) builds a first configuration.
 
 An unknown key, a duplicate key or a value of the wrong type is an error. `fairwayctl check-config FILE` reports each with its line.
 

@@ -28,7 +28,7 @@ INTRODUCTION = """# Metrics
 
 <!-- Generated from daemon/metrics*.cpp and packaging/prometheus/fairway-rules.yml by packaging/manual/generate.py. Do not edit. -->
 
-`fairwayd` exports these metrics in the Prometheus text format at `http.listen`. [Concepts](concepts.md#terms) defines the terms.
+`fairwayd` exports these metrics in the Prometheus text format at `http.listen`. The [glossary](glossary.md) defines the terms.
 
 ```sh
 curl http://127.0.0.1:9553/metrics
