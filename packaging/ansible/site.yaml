@@ -1,5 +1,5 @@
 ---
-# Builds the cluster of docs/cluster.md, or the pair of docs/postgresql.md, on two PostgreSQL servers that already replicate. See docs/ansible.md.
+# Builds the cluster of docs/cluster-operations.md, or the pair of docs/postgresql.md, on two PostgreSQL servers that already replicate. See docs/ansible.md.
 - name: Connect the checks and any hooks to PostgreSQL
   hosts: name_servers:databases
   become: true

@@ -179,7 +179,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "A check with `required: false` reports a replication lag or a backup's age above its `max_lag`.",
      "Repair the replication, or the job that takes the backups."},
     {A::abstains, "abstains", critical, unconfirmed,
-     "A node [cannot know](pair.md#when-a-node-abstains) whether its datacenter still has the primary, and returns"
+     "A node [cannot know](cluster-operations.md#when-a-node-abstains) whether its datacenter still has the primary, and returns"
      " SERVFAIL.",
      "Restore the other node or the link to it. If the other database has not been promoted, run `fairwayctl failover` with"
      " `--accept-claim`."},
@@ -190,7 +190,7 @@ std::span<const AlarmKind> alarm_kinds() {
     {A::cannot_fence, "cannot_fence", warning, standalone,
      "With `failover: approval`: the preflight hook reports that the fence could not switch off an unreachable machine. After the loss"
      " of the primary's datacenter, an approved failover would stop at its fence.",
-     "Add or repair a [fence agent](runbook.md#fencing-an-unreachable-machine), then `fairwayctl preflight SERVICE`."},
+     "Add or repair a [fence agent](fencing.md#fence-agents), then `fairwayctl preflight SERVICE`."},
     {A::fence_overdue, "fence_overdue", critical, figures | never_muted,
      "The fence hook of a failover has not succeeded within 30 s. It continues until its `timeout`, and nothing is promoted meanwhile.",
      "Read the hook's progress in `fairwayctl status`. Repair the fence device, or switch the old primary's machine off manually."},

@@ -10,7 +10,7 @@ from .history import CLIENT, SERVICES, Command, History, Sample, Write
 from .promotions import RECOVERY, SWITCH_COMMANDS, Promotion, rejoined_at
 from .violation import NODE_DOWN, SLACK, VISIBLE, Violation, concerns, long_stalls
 
-SPREAD = 2 + SLACK / 2  # docs/cluster.md promises that an override holds on all nodes within 2 s
+SPREAD = 2 + SLACK / 2  # docs/cluster-operations.md promises that an override holds on all nodes within 2 s
 DAMPING = 10            # a service returns no sooner after it has moved
 OVERRIDES = ("drain", "undrain", "freeze", "unfreeze")
 

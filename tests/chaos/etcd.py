@@ -1,4 +1,4 @@
-"""The etcd of a cluster, set up as docs/cluster.md says."""
+"""The etcd of a cluster, set up as docs/cluster-operations.md says."""
 
 import contextlib
 import pathlib

@@ -32,7 +32,7 @@ class Timing:
 
     @property
     def detection(self) -> float:
-        """Of a silent target, as in docs/failover-times.md: 9 s with the default probes."""
+        """Of a silent target, as in docs/traffic.md: 9 s with the default probes."""
         return self.interval + 3 * self.timeout + 1
 
 

@@ -76,7 +76,7 @@ class PairEvents(ClusterEvents):
         return bool(self.cluster.running()) and super()._awaits_page()
 
     def _was_approved(self, since: float) -> bool:
-        """docs/pair.md then tells the operator to keep the old primary off until the nodes are connected."""
+        """docs/cluster-operations.md then tells the operator to keep the old primary off until the nodes are connected."""
         return any(c.words[0] == "approve" and c.status != 1 and c.start > since for c in self.history.commands)
 
     def _switch_on(self, cut_off: Fault) -> None:

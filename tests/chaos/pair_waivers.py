@@ -1,4 +1,4 @@
-"""Where docs/pair.md tells the operator of a pair to pass --accept-claim or --without-cluster."""
+"""Where docs/cluster-operations.md tells the operator of a pair to pass --accept-claim or --without-cluster."""
 
 import math
 

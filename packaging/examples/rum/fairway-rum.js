@@ -1,5 +1,5 @@
 // Times a tiny object in each datacenter and posts the result to the page's own origin.
-// See docs/real-user-measurement.md.
+// See docs/latency.md.
 //
 //   <script async src="/fairway-rum.js" data-rate="0.05" data-sites="
 //       ams=https://ams.example.com/fairway-rum/ping

@@ -37,7 +37,7 @@ alarms have transitions of their own, which are listed below. Where none of thes
 * A restart or an upgrade does not report the alarms again that follow from the stored state. Nor does it repeat an `alarm-raised`
   without a service, if the alarm is `node_lost` or has no transition of its own for its end. If the new process does not detect such
   an alarm within a minute, it reports `alarm-cleared`. Other alarms are reported again when the new process detects them.
-* An alarm about a datacenter under [maintenance](overrides.md) has the severity `info`, unless it is `partial_failure`,
+* An alarm about a datacenter under [maintenance](walkthrough.md#overrides) has the severity `info`, unless it is `partial_failure`,
   `cannot_commit`, `approval`, `stale_claim` or `another_history`.
 )";
 
