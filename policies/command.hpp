@@ -32,7 +32,7 @@ struct Override {
     /// and drain do too, each for a reason of its own; force-up counts as healthy
     /// (under `follow` the application only). A freeze keeps the published answers as they are.
     /// A drill loses a datacenter for a while (policies/engine/drill.hpp).
-    /// The last three rule no endpoint. They change how traffic is divided (policies/service/steering.hpp).
+    /// The last three rule no endpoint. They change how traffic is divided (policies/service/overrides/steering.hpp).
     enum class Kind {
         force_down,
         maintenance,

@@ -22,7 +22,8 @@ struct SharedLatch {
     bool operator==(const SharedLatch&) const = default;
 };
 
-/// The primary that a service follows (L27). policies/service/shared_claim.hpp says which of two counts.
+/// The primary that a service follows (L27). policies/service/database/shared_claim.hpp says which of two
+/// counts.
 struct SharedClaim {
     std::string service, datacenter, system, counted_by;
     std::optional<std::uint64_t> epoch{};

@@ -9,6 +9,11 @@ import re
 import subprocess
 import sys
 
+# The layers of policies/service/, the lowest first. Each may use those before it, and the headers of the state.
+LAYERS = [f"policies/service/{name}/" for name in ("overrides", "sites", "database", "start", "latch", "runbook", "watchers", "answer")]
+STATE = [f"policies/service/{name}.hpp" for name in ("service", "stage", "decided", "lasting", "layout", "when")]
+BELOW_SERVICE = ["config/*", "policies/*", "policies/health/", "policies/choose/", "policies/report/"]
+
 # Folder: what it may include of the tree besides itself. The longest folder that fits a file is its folder.
 # A name that ends in .hpp is that one header, one that ends in /* is what stands in that folder itself, all else is a folder
 # with what is below it.
@@ -22,10 +27,11 @@ TREE = {
     "policies/health/": ["config/*", "policies/*", "policies/report/"],
     "policies/choose/": ["config/*", "policies/*"],
     "policies/zones/": ["config/*"],
-    "policies/service/": ["config/*", "policies/*", "policies/health/", "policies/choose/", "policies/report/"],
+    "policies/service/": BELOW_SERVICE + LAYERS,
+    **{layer: BELOW_SERVICE + STATE + LAYERS[:n] for n, layer in enumerate(LAYERS)},
     "policies/engine/": ["config/*", "policies/*", "policies/health/", "policies/choose/", "policies/service/", "policies/zones/",
                          "policies/report/"],
-    "policies/incidents/": ["config/*", "policies/*", "policies/report/", "policies/service/overrides.hpp", "policies/service/when.hpp"],
+    "policies/incidents/": ["config/*", "policies/*", "policies/report/", "policies/service/overrides/overrides.hpp", "policies/service/when.hpp"],
     "policies/preview/": ["config/*", "policies/"],
     "probes/async/": ["config/time.hpp"],
     "probes/": ["config/*", "config/json/value.hpp", "config/system/", "policies/observation.hpp", "probes/async/"],
@@ -93,6 +99,11 @@ SYSTEM = re.compile(r"(sys|netinet|arpa|linux|net)/|(unistd|dlfcn|elf|link|mallo
 STANDARD = re.compile(r"[a-z_0-9]+$")  # <vector>, <cstdint>: no slash, no suffix
 INCLUDE = re.compile(r'\s*#\s*include\s+(?:"([^"]+)"|<([^>]+)>)')
 
+COMMENT_OR_STRING = re.compile(r'"(?:\\.|[^"\\\n])*"|//.*')
+DECLARATION = re.compile(r"^(?!using|static_assert)\w[\w:<>, *&]*[ &*](\w+)\(", re.M)  # A function begins in the first column.
+MEMBER = re.compile(r"(?:^    (?!return)\w[\w:<>]* |^\w.*::)(\w+)\(", re.M)
+CALL = re.compile(r"(?<![\w.>:])(\w+)\(")
+
 
 def folder_of(path):
     return max((folder for folder in TREE if path.startswith(folder)), key=len, default=None)
@@ -138,6 +149,22 @@ def foreign_breach(path, header, homes):
     return f"{library} may be included in {', '.join(LIBRARIES[library][1])}, not in {folder}"
 
 
+def upward_calls(texts):
+    """service.hpp needs the types of all layers, and shows their functions with them. So the calls are checked, too."""
+    rank = {folder: n for n, folder in enumerate([*LAYERS, "policies/service/"])}
+    code = {path: COMMENT_OR_STRING.sub("", text) for path, text in texts.items() if folder_of(path) in rank}
+    lowest = {}
+    for path in (path for path in code if path.endswith(".hpp")):
+        for name in DECLARATION.findall(code[path]):
+            lowest[name] = min(lowest.get(name, (len(rank), "")), (-1 if path in STATE else rank[folder_of(path)], path))
+    for path in (path for path in code if path.endswith(".cpp")):
+        own = set(DECLARATION.findall(code[path]) + MEMBER.findall(code[path]))
+        for number, line in enumerate(code[path].splitlines(), 1):
+            for name in set(CALL.findall(line)) & lowest.keys() - own:
+                if lowest[name][0] > rank[folder_of(path)]:
+                    yield f"{path}:{number}: {name}() of {lowest[name][1]} is in a higher layer"
+
+
 def sources(root):
     listed = subprocess.run(["git", "-C", root, "ls-files", "-co", "--exclude-standard", "*.cpp", "*.hpp"], capture_output=True, text=True)
     files = listed.stdout.split() if listed.returncode == 0 else [
@@ -147,8 +174,9 @@ def sources(root):
 
 def breaches(root):
     homes, found, seen = {}, [], 0
-    for path in sources(root):
-        for number, line in enumerate((root / path).read_text().splitlines(), 1):
+    texts = {path: (root / path).read_text() for path in sources(root)}
+    for path, text in texts.items():
+        for number, line in enumerate(text.splitlines(), 1):
             match = INCLUDE.match(line)
             if not match:
                 continue
@@ -160,7 +188,7 @@ def breaches(root):
     for (library, place), files in sorted(homes.items()):
         if len(files) > 1:
             found.append(f"{place}: {library} is included by {', '.join(sorted(files.values()))}: a library has one source file, or a folder of glue")
-    return found, seen
+    return found + list(upward_calls(texts)), seen
 
 
 def main():

@@ -45,7 +45,7 @@ bool read_when(const Node& n, HoldWindow& window, Binding& b) {
     std::string why;
     window.zone = read_time_zone(std::string(zone.substr(1)), why);
     if (window.zone) return true;
-    // It was there before an upgrade: what it held is held at any time until somebody has looked (policies/service/rules.hpp).
+    // It was there before an upgrade: what it held is held at any time until somebody has looked (policies/service/overrides/rules.hpp).
     b.problems.fault(n.place(), why + ". Without it this window holds all week");
     window.begin = window.end = minutes{};
     return true;

@@ -7,7 +7,7 @@
 
 #include "daemon/cluster/shared_store.hpp"
 #include "daemon/hooks/runner.hpp"
-#include "policies/service/runbook/lock.hpp"
+#include "policies/service/database/lock.hpp"
 #include "probes/async/loop.hpp"
 
 #include <map>

@@ -3,7 +3,7 @@
 #include "daemon/cluster/runbook_right.hpp"
 #include "daemon/json/serialize.hpp"
 #include "daemon/json/shared_records.hpp"
-#include "policies/service/shared_claim.hpp"
+#include "policies/service/database/shared_claim.hpp"
 
 #include <algorithm>
 #include <utility>

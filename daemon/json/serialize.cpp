@@ -6,7 +6,7 @@
 #include "daemon/json/writer.hpp"
 #include "policies/commands.hpp"
 #include "policies/incidents/incidents.hpp"
-#include "policies/service/steering.hpp"
+#include "policies/service/overrides/steering.hpp"
 
 #include <algorithm>
 #include <array>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "policies/records.hpp"
-#include "policies/service/runbook/lock.hpp"
+#include "policies/service/database/lock.hpp"
 
 #include <optional>
 #include <string>

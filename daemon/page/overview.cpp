@@ -3,8 +3,8 @@
 #include "daemon/json/state_words.hpp"
 #include "daemon/page/status.hpp"
 #include "policies/incidents/incidents.hpp"
-#include "policies/service/command_text.hpp"
-#include "policies/service/steering.hpp"
+#include "policies/service/overrides/command_text.hpp"
+#include "policies/service/overrides/steering.hpp"
 
 #include <algorithm>
 #include <span>

@@ -4,9 +4,9 @@
 #include "policies/engine/state.hpp"
 #include "policies/health/joins.hpp"
 #include "policies/report/alarms.hpp"
-#include "policies/service/frozen_addresses.hpp"
-#include "policies/service/objects.hpp"
-#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/answer/frozen_addresses.hpp"
+#include "policies/service/database/objects.hpp"
+#include "policies/service/database/shared_database.hpp"
 
 #include <algorithm>
 #include <map>

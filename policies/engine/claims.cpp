@@ -4,8 +4,8 @@
 // Another node's record counts only after this node has probed the databases once more. Its earlier results
 // would contradict the record: they would raise an alarm, or move the service back.
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/runbook/superseded.hpp"
-#include "policies/service/shared_claim.hpp"
+#include "policies/service/database/shared_claim.hpp"
+#include "policies/service/database/superseded.hpp"
 
 #include <algorithm>
 

@@ -1,13 +1,14 @@
 // Which datacenters of a service fail for its clients, and since when.
 #include "policies/engine/state.hpp"
 #include "policies/report/service_outage.hpp"
-#include "policies/service/impact.hpp"
-#include "policies/service/runbook/data_risk.hpp"
-#include "policies/service/runbook/fault.hpp"
-#include "policies/service/runbook/followers.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/standbys.hpp"
+#include "policies/service/database/data_risk.hpp"
+#include "policies/service/database/fault.hpp"
+#include "policies/service/database/followers.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/shared_database.hpp"
+#include "policies/service/database/standbys.hpp"
+#include "policies/service/sites/site_facts.hpp"
+#include "policies/service/watchers/impact.hpp"
 
 #include <algorithm>
 

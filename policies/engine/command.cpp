@@ -3,10 +3,10 @@
 #include "config/sentence.hpp"
 #include "policies/engine/dry_run.hpp"
 #include "policies/engine/state.hpp"
-#include "policies/service/majority.hpp"
-#include "policies/service/overrides.hpp"
-#include "policies/service/refusals.hpp"
-#include "policies/service/runbook/followers.hpp"
+#include "policies/service/database/followers.hpp"
+#include "policies/service/overrides/overrides.hpp"
+#include "policies/service/runbook/refusals.hpp"
+#include "policies/service/sites/majority.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // The engine keeps track of the other nodes, and of whether this one is cut off (L25).
 #include "policies/engine/record_sync.hpp"
 #include "policies/engine/vote_parts.hpp"
-#include "policies/service/pair.hpp"
+#include "policies/service/database/pair.hpp"
 #include "policies/timeouts.hpp"
 
 #include <algorithm>

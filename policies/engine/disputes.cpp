@@ -2,7 +2,7 @@
 // the peer is away.
 #include "policies/engine/state.hpp"
 #include "policies/health/dispute.hpp"
-#include "policies/service/disputed_sites.hpp"
+#include "policies/service/sites/disputed_sites.hpp"
 
 #include <algorithm>
 

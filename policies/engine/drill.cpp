@@ -1,14 +1,14 @@
 // Drills: how they begin, and what ends them.
 #include "config/counted.hpp"
-#include "policies/engine/record_sync.hpp"
 #include "config/sentence.hpp"
-#include "policies/service/cold.hpp"
-#include "policies/service/overrides.hpp"
-#include "policies/service/pair.hpp"
-#include "policies/service/roles.hpp"
-#include "policies/service/runbook/runner.hpp"
+#include "policies/engine/record_sync.hpp"
+#include "policies/service/database/cold.hpp"
+#include "policies/service/database/pair.hpp"
+#include "policies/service/database/roles.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/standbys.hpp"
+#include "policies/service/overrides/overrides.hpp"
 #include "policies/service/when.hpp"
-#include "policies/service/runbook/standbys.hpp"
 
 #include <algorithm>
 

@@ -4,8 +4,10 @@
 #include "policies/choose/sampled.hpp"
 #include "policies/engine/report_parts.hpp"
 #include "policies/engine/state.hpp"
+#include "policies/service/database/claims.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/steps.hpp"
 #include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/steps.hpp"
 
 #include <algorithm>
 

@@ -1,11 +1,12 @@
 #include "policies/engine/record_sync.hpp"
 
 #include "policies/engine/stores.hpp"
-#include "policies/service/runbook/followers.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/site_data.hpp"
-#include "policies/service/runbook/superseded.hpp"
-#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/database/claims.hpp"
+#include "policies/service/database/followers.hpp"
+#include "policies/service/database/shared_database.hpp"
+#include "policies/service/database/site_data.hpp"
+#include "policies/service/database/superseded.hpp"
+#include "policies/service/database/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>

@@ -3,7 +3,9 @@
 #include "config/counted.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/overrides.hpp"
+#include "policies/service/overrides/overrides.hpp"
+#include "policies/service/overrides/rulings.hpp"
+#include "policies/service/sites/candidates.hpp"
 
 #include <algorithm>
 

@@ -2,8 +2,8 @@
 // (L15a).
 #include "policies/engine/renamed.hpp"
 #include "policies/engine/state.hpp"
-#include "policies/service/pair.hpp"
-#include "policies/service/runbook/steps.hpp"
+#include "policies/service/database/pair.hpp"
+#include "policies/service/database/steps.hpp"
 
 #include <algorithm>
 

@@ -1,10 +1,10 @@
 // Where the nodes of a cluster have each active/passive service without `follow` (L27).
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/lone_move.hpp"
-#include "policies/service/provisional.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/switch_end.hpp"
-#include "policies/service/wrong_checks.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/switch_end.hpp"
+#include "policies/service/latch/lone_move.hpp"
+#include "policies/service/latch/provisional.hpp"
+#include "policies/service/start/wrong_checks.hpp"
 #include "policies/timeouts.hpp"
 
 #include <algorithm>

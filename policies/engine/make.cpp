@@ -2,9 +2,9 @@
 #include "config/enclosing.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/health/probe_identities.hpp"
-#include "policies/service/answered_before.hpp"
-#include "policies/service/frozen_addresses.hpp"
-#include "policies/service/pair.hpp"
+#include "policies/service/answer/frozen_addresses.hpp"
+#include "policies/service/database/pair.hpp"
+#include "policies/service/start/answered_before.hpp"
 #include "policies/timeouts.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 // The engine takes the messages of other nodes, and tells a new one everything (L22, L26).
 #include "policies/engine/record_sync.hpp"
 #include "policies/engine/stores.hpp"
-#include "policies/service/active_site.hpp"
-#include "policies/service/early_use.hpp"
+#include "policies/service/sites/early_use.hpp"
+#include "policies/service/start/active_site.hpp"
 
 #include <algorithm>
 

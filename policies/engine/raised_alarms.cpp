@@ -5,13 +5,14 @@
 #include "policies/engine/state.hpp"
 #include "policies/health/offline_sites.hpp"
 #include "policies/report/alarms.hpp"
-#include "policies/service/overrides.hpp"
-#include "policies/service/rules.hpp"
+#include "policies/service/database/claims.hpp"
+#include "policies/service/database/shared_database.hpp"
+#include "policies/service/database/switch_end.hpp"
+#include "policies/service/database/unreadable.hpp"
+#include "policies/service/overrides/overrides.hpp"
+#include "policies/service/overrides/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/switch_end.hpp"
-#include "policies/service/unreadable.hpp"
-#include "policies/service/weak_targets.hpp"
+#include "policies/service/watchers/weak_targets.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // The engine applies the verdicts of `max_failure_rate` (L2a).
-#include "policies/service/rate_limit.hpp"
+#include "policies/service/sites/rate_limit.hpp"
 
 #include "policies/engine/state.hpp"
 

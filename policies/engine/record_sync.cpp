@@ -1,8 +1,8 @@
 #include "policies/engine/record_sync.hpp"
 
-#include "policies/service/active_site.hpp"
-#include "policies/service/early_use.hpp"
-#include "policies/service/shared_claim.hpp"
+#include "policies/service/database/shared_claim.hpp"
+#include "policies/service/sites/early_use.hpp"
+#include "policies/service/start/active_site.hpp"
 
 namespace fairway::policies {
 

@@ -1,6 +1,6 @@
 // A reload or an update: what an unchanged service knew, decided and answered goes over to the new model.
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/unheard.hpp"
+#include "policies/service/start/unheard.hpp"
 
 #include <algorithm>
 #include <ranges>

@@ -3,7 +3,7 @@
 // It is kept while they may be missing by mistake, and deleted once an accepted configuration has removed
 // them. Of a service that followed a database, the primary and the superseded sites remain.
 #include "policies/engine/state.hpp"
-#include "policies/service/unheard.hpp"
+#include "policies/service/start/unheard.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "config/fingerprint.hpp"
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/overrides.hpp"
+#include "policies/service/overrides/overrides.hpp"
 
 #include <algorithm>
 

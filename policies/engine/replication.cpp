@@ -1,9 +1,9 @@
 // What the facts of a passing database come to: its primary's samples, its lag, and what it testifies (L15,
 // L16).
 #include "policies/engine/state.hpp"
-#include "policies/service/runbook/data_risk.hpp"
+#include "policies/service/database/data_risk.hpp"
+#include "policies/service/database/systems.hpp"
 #include "policies/service/runbook/switch_view.hpp"
-#include "policies/service/runbook/systems.hpp"
 
 #include <algorithm>
 #include <tuple>

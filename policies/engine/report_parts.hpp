@@ -1,7 +1,7 @@
 // What the report and the alarms both say of a service.
 #pragma once
 
-#include "policies/service/cold.hpp"
+#include "policies/service/database/cold.hpp"
 #include "policies/service/service.hpp"
 
 #include <algorithm>

@@ -4,7 +4,8 @@
 // bring it back.
 #include "config/fingerprint.hpp"
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/steering.hpp"
+#include "policies/service/overrides/rulings.hpp"
+#include "policies/service/overrides/steering.hpp"
 
 #include <algorithm>
 

@@ -2,8 +2,9 @@
 #include "policies/engine/state.hpp"
 
 #include "policies/choose/selection.hpp"
-#include "policies/service/overrides.hpp"
-#include "policies/service/steering.hpp"
+#include "policies/service/overrides/overrides.hpp"
+#include "policies/service/overrides/steering.hpp"
+#include "policies/service/sites/site_facts.hpp"
 
 #include <algorithm>
 #include <iterator>

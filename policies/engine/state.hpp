@@ -1,7 +1,6 @@
 // Inside the engine: its members, its services, its doubt. Private to policies/.
 #pragma once
 
-#include "policies/report/alarms.hpp"
 #include "policies/engine/drill.hpp"
 #include "policies/engine/engine.hpp"
 #include "policies/engine/renamed.hpp"
@@ -9,7 +8,8 @@
 #include "policies/health/cnames.hpp"
 #include "policies/health/doubt.hpp"
 #include "policies/health/votes.hpp"
-#include "policies/service/database.hpp"
+#include "policies/report/alarms.hpp"
+#include "policies/service/database/database.hpp"
 #include "policies/service/runbook/heir.hpp"
 #include "policies/service/service.hpp"
 

@@ -1,20 +1,21 @@
-// Carries out the commands about a switch (L17). policies/service/refusals.hpp decides whether they are
-// accepted.
+// Carries out the commands about a switch (L17). policies/service/runbook/refusals.hpp decides whether they
+// are accepted.
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/pair.hpp"
-#include "policies/service/refusals.hpp"
-#include "policies/service/runbook/data_risk.hpp"
-#include "policies/service/runbook/followers.hpp"
+#include "policies/service/database/claims.hpp"
+#include "policies/service/database/data_risk.hpp"
+#include "policies/service/database/followers.hpp"
+#include "policies/service/database/pair.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/shared_database.hpp"
+#include "policies/service/database/site_data.hpp"
+#include "policies/service/database/standbys.hpp"
+#include "policies/service/database/superseded.hpp"
+#include "policies/service/database/switch_end.hpp"
+#include "policies/service/database/unobserved.hpp"
 #include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/site_data.hpp"
-#include "policies/service/runbook/standbys.hpp"
-#include "policies/service/runbook/superseded.hpp"
-#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/runbook/refusals.hpp"
 #include "policies/service/runbook/switch_view.hpp"
-#include "policies/service/runbook/unobserved.hpp"
 
 #include <algorithm>
 

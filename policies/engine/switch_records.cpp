@@ -2,8 +2,8 @@
 // come.
 #include "config/fingerprint.hpp"
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/runbook/lost_writes.hpp"
-#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/database/lost_writes.hpp"
+#include "policies/service/database/switch_end.hpp"
 
 namespace fairway::policies {
 

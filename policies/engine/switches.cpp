@@ -1,12 +1,12 @@
 // Switches among the nodes of a cluster (L28): what is told of them, what becomes of that here, and which
 // node an operator's command is for.
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/order_change.hpp"
+#include "policies/service/database/lock.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/shared_database.hpp"
+#include "policies/service/database/switch_end.hpp"
+#include "policies/service/latch/order_change.hpp"
 #include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/lock.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>

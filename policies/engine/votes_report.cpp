@@ -6,11 +6,11 @@
 #include "policies/health/dispute.hpp"
 #include "policies/health/offline_sites.hpp"
 #include "policies/report/alarms.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/standbys.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/standbys.hpp"
+#include "policies/service/database/trigger.hpp"
 #include "policies/service/runbook/switch_view.hpp"
-#include "policies/service/runbook/trigger.hpp"
-#include "policies/service/weak_targets.hpp"
+#include "policies/service/watchers/weak_targets.hpp"
 
 #include <bit>
 #include <map>

@@ -2,7 +2,9 @@
 
 #include "config/sentence.hpp"
 #include "policies/choose/sampled.hpp"
-#include "policies/service/steering.hpp"
+#include "policies/service/overrides/steering.hpp"
+#include "policies/service/sites/candidates.hpp"
+#include "policies/service/sites/eligibility.hpp"
 
 #include <algorithm>
 

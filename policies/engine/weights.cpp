@@ -4,7 +4,11 @@
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
 #include "policies/engine/weight_texts.hpp"
-#include "policies/service/steering.hpp"
+#include "policies/service/overrides/rulings.hpp"
+#include "policies/service/overrides/steering.hpp"
+#include "policies/service/sites/candidates.hpp"
+#include "policies/service/sites/eligibility.hpp"
+#include "policies/service/sites/site_facts.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>

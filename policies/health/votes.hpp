@@ -117,7 +117,8 @@ struct Assembly {
             std::string datacenter;
             std::uint64_t moves = 0;
         };
-        std::map<std::string, ActiveSite> active_sites{}; ///< by service (policies/service/active_site.hpp)
+        std::map<std::string, ActiveSite>
+            active_sites{}; ///< by service (policies/service/start/active_site.hpp)
         /// By service and datacenter: the endpoints that it uses before their delays have ended.
         std::map<std::pair<std::string, std::string>, EarlyUse> early_uses{};
     };

@@ -4,7 +4,7 @@
 #include "policies/incidents/client_impact.hpp"
 #include "policies/incidents/grouping.hpp"
 #include "policies/report/alarms.hpp"
-#include "policies/service/overrides.hpp"
+#include "policies/service/overrides/overrides.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>

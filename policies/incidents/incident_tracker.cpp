@@ -15,7 +15,7 @@ namespace {
 using namespace std::literals;
 
 /// Unreachable targets may be the first of a dying site, so their warning waits longer for the others.
-constexpr Duration site_settles = 10s;
+constexpr Duration dying_site_settles = 10s;
 /// A critical page becomes a warning after this time, so that Alertmanager's reminders wake nobody.
 constexpr Duration calms_down = 1h;
 
@@ -292,7 +292,8 @@ bool IncidentTracker::is_due(Entry& e, const View& view, Instant now) const {
     const bool awaits_cause = view.lead->follows == Incident::Follows::service && !e.is.announced;
     if (awaits_cause && now - *e.unreported < further_limit) return false;
     const bool may_be_dying = view.unreachable && !is_whole_site(*view.lead) && !e.is.page;
-    return now - e.changed >= (may_be_dying ? site_settles : settles) || now - *e.unreported >= warning_limit;
+    return now - e.changed >= (may_be_dying ? dying_site_settles : settles) ||
+           now - *e.unreported >= warning_limit;
 }
 
 /// Begins, withdraws or revises the page. Returns whether the pager is notified.

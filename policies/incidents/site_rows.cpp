@@ -4,7 +4,7 @@
 #include "config/sentence.hpp"
 #include "policies/incidents/dead_sites.hpp"
 #include "policies/incidents/switch_notes.hpp"
-#include "policies/service/overrides.hpp"
+#include "policies/service/overrides/overrides.hpp"
 
 #include <algorithm>
 #include <map>

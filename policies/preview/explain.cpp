@@ -6,10 +6,14 @@
 #include "policies/choose/by_network.hpp"
 #include "policies/choose/served.hpp"
 #include "policies/engine/state.hpp"
-#include "policies/service/load.hpp"
-#include "policies/service/pair.hpp"
-#include "policies/service/steering.hpp"
-#include "policies/service/troubles.hpp"
+#include "policies/service/answer/load.hpp"
+#include "policies/service/database/claims.hpp"
+#include "policies/service/database/pair.hpp"
+#include "policies/service/overrides/rulings.hpp"
+#include "policies/service/overrides/steering.hpp"
+#include "policies/service/sites/candidates.hpp"
+#include "policies/service/sites/eligibility.hpp"
+#include "policies/service/watchers/troubles.hpp"
 
 #include <algorithm>
 

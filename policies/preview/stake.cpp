@@ -2,7 +2,8 @@
 #include "config/sentence.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/preview/what_if.hpp"
-#include "policies/service/roles.hpp"
+#include "policies/service/database/claims.hpp"
+#include "policies/service/database/roles.hpp"
 #include "policies/service/runbook/gate.hpp"
 
 #include <algorithm>

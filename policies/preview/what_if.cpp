@@ -4,7 +4,7 @@
 #include "policies/choose/sampled.hpp"
 #include "policies/engine/report_parts.hpp"
 #include "policies/preview/replica.hpp"
-#include "policies/service/majority.hpp"
+#include "policies/service/sites/majority.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,12 +1,12 @@
 // The report: everything the decision knows, as plain values, for status, metrics and explain.
 #pragma once
 
-#include "policies/cap_cause.hpp"
 #include "policies/answer_plan.hpp"
+#include "policies/cap_cause.hpp"
 #include "policies/command.hpp"
+#include "policies/observation.hpp"
 #include "policies/report/incident.hpp"
 #include "policies/report/service_status.hpp"
-#include "policies/observation.hpp"
 #include "policies/transition.hpp"
 #include "policies/verdict.hpp"
 #include "policies/votes.hpp"

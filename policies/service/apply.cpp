@@ -1,10 +1,13 @@
 // The one place where the decisions of the stages change the service's state (policies/service/decided.hpp).
+#include "policies/service/database/shared_claim.hpp"
+#include "policies/service/database/superseded.hpp"
+#include "policies/service/database/switch_end.hpp"
 #include "policies/service/decided.hpp"
-#include "policies/service/provisional.hpp"
-#include "policies/service/runbook/superseded.hpp"
-#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/latch/provisional.hpp"
+#include "policies/service/overrides/rulings.hpp"
 #include "policies/service/runbook/switch_view.hpp"
-#include "policies/service/shared_claim.hpp"
+#include "policies/service/watchers/primary_reports.hpp"
+#include "policies/service/when.hpp"
 
 #include <algorithm>
 
@@ -63,6 +66,7 @@ void take_primary(Turn& t, Followed next) {
 void apply(Turn& t, FollowedSite&& d) {
     ServiceState& s = t.s;
     const Instant now = t.c.now.mono;
+    apply(t, report_claims(d, s, t.c, t.claims));
     apply(t, std::move(d.notes));
     if (s.claims.primaries.empty()) s.claims.primaries_since = now;
     if (s.claims.refused.empty()) s.claims.refused_since = now;
@@ -98,6 +102,7 @@ void apply(Turn& t, PrimaryPresence&& d) {
 
 void apply(Turn& t, FollowedSiteHealth&& d) {
     expect(!d.partial_failure || t.s.followed, "only a followed site fails in part");
+    apply(t, report_site_faults(d, t.s, t.c));
     apply(t, std::move(d.notes));
     update_condition(t.s.site_faults.partial_failure, d.partial_failure, t.c.now.mono);
     t.s.site_faults.unreadable = d.unreadable;

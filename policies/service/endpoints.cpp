@@ -1,79 +1,25 @@
 #include "policies/service/endpoints.hpp"
 
 #include "config/sentence.hpp"
-#include "policies/service/cold.hpp"
-#include "policies/service/delays.hpp"
-#include "policies/service/early_use.hpp"
-#include "policies/service/objects.hpp"
-#include "policies/service/overrides.hpp"
-#include "policies/service/service.hpp"
-#include "policies/service/steering.hpp"
-#include "policies/service/working.hpp"
 #include "policies/health/dispute.hpp"
-#include "policies/service/divergence.hpp"
-#include "policies/service/runbook/fault.hpp"
+#include "policies/service/database/fault.hpp"
+#include "policies/service/database/objects.hpp"
+#include "policies/service/overrides/overrides.hpp"
+#include "policies/service/overrides/rulings.hpp"
+#include "policies/service/overrides/steering.hpp"
+#include "policies/service/service.hpp"
+#include "policies/service/sites/delays.hpp"
+#include "policies/service/sites/divergence.hpp"
+#include "policies/service/sites/early_use.hpp"
+#include "policies/service/sites/eligibility.hpp"
+#include "policies/service/sites/site_facts.hpp"
+#include "policies/service/sites/working.hpp"
 
 #include <algorithm>
 
 namespace fairway::policies {
 
 namespace {
-
-std::string lag_text(const MemberState& m) {
-    const auto& limit = m.spec.check->requirements.max_lag;
-    if (!m.lag || !limit) return {};
-    return " lag=" + brief(m.lag->time) + " max_lag=" + brief(*limit);
-}
-
-std::string check_text(const MemberState& m) {
-    return "the check " + m.spec.check->name + " of " + m.spec.target_text();
-}
-
-std::string member_text(const ServiceContext& c, const MemberState& m) {
-    const std::string text = check_text(m);
-    if (m.health.rate_limit->exceeded && m.health.recent.failed_share() > *m.spec.check->max_failure_rate / 2)
-        return text + " fails " + percent(m.health.recent.observed_share()) +
-               " of its probes (max_failure_rate): " + m.health.recent_failures->back();
-    if (m.health.verdict() == Readiness::unready && m.health.dispute().fails_somewhere())
-        return text + " " + dispute_text(m.health.dispute(), *c.votes);
-    const Observation& last = m.health.last;
-    if (last.begun == Instant{}) return text + " has no result yet";
-    if (m.health.verdict() == Readiness::ready && m.health.requirements() != Readiness::ready)
-        return text + " does not meet its requirements (" + last.facts->to_string() + lag_text(m) + ")";
-    if (last.outcome == Outcome::unknown)
-        return text +
-               (last.reason == Reason::no_data
-                    ? " has no result: "
-                    : " has no result, because of a local fault or because it was refused: ") +
-               reason_with_id(last.reason, last.detail);
-    if (last.outcome != Outcome::fail) {
-        const Run& works = m.health.works;
-        if (works.verdict == Readiness::ready && m.health.verdict() == Readiness::unready)
-            return text + (m.health.recovers() ? " is recovering for other name servers"
-                                               : " passes for this name server, but fails for others");
-        const CheckTiming& wanted = m.spec.check->timing;
-        if (works.verdict != Readiness::unready) return text + " passes, but has no verdict yet";
-        const Duration for_rise = wanted.interval * (wanted.rise - std::min(works.passes, wanted.rise));
-        const Duration left =
-            std::max<Duration>({for_rise, wanted.hold_down - (last.ended - works.begin), 1s});
-        return text + " is recovering; healthy in about " +
-               brief(std::chrono::ceil<std::chrono::seconds>(left));
-    }
-    return text + " fails: " + reason_with_id(last.reason, last.detail);
-}
-
-/// What the members say that are not whole.
-std::string degraded_text(const ServiceContext& c, EndpointIndex e) {
-    for (auto* tier : {&c.bound[e].application, &c.bound[e].stateful})
-        for (const BoundCheck& b : *tier)
-            for (MemberSlot slot : b.members) {
-                const MemberState& m = c.members[slot];
-                const Observation& last = m.health.last;
-                if (m.health.wholeness() == Readiness::unready)
-                    return check_text(m) + " reports: " + reason_with_id(last.reason, last.detail);
-            }
-    return {};
-}
 
 std::vector<std::string> evidence_of(const MemberState& m) {
     std::vector<std::string> lines;
@@ -126,8 +72,6 @@ void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
     said.evidence = t.evidence;
     said.fault = t.fault;
 }
-
-std::string deleted_text(const Endpoint& e) { return "there is no " + e.source(); }
 
 /// What it asks for itself, and whether it has lost something; neither is a failure.
 void review_preference(Turn& t, EndpointIndex e, bool forced) {
@@ -319,124 +263,6 @@ void assess_endpoints(Turn& t) {
             t.s.endpoints[e].weight = review_object_drain(t, e, weights[e]);
             assess_endpoint(t, e);
         }
-}
-
-bool are_last_addresses(std::span<const IpAddress> gone, const Endpoint& endpoint,
-                        const Assessment* healthy) {
-    if (gone.empty()) return false;
-    // IPv4 decides where there is any (L11), and an address for some networks only decides nothing.
-    const auto decides = [&](const IpAddress& a, Family family) {
-        return a.family == family && !endpoint.networks_of(a);
-    };
-    const bool has_v4 =
-        std::ranges::any_of(endpoint.addresses, [&](auto& a) { return decides(a, Family::v4); });
-    bool hit = false;
-    for (std::size_t i = 0; i < endpoint.addresses.size(); ++i) {
-        const IpAddress& a = endpoint.addresses[i];
-        if (!decides(a, has_v4 ? Family::v4 : Family::v6)) continue;
-        if (std::ranges::count(gone, a) > 0) hit = true;
-        else if (!healthy || i >= healthy->healthy.size() || healthy->healthy[i]) return false;
-    }
-    return hit;
-}
-
-bool could_serve(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    const EndpointState& state = s.endpoints[e];
-    const Endpoint& endpoint = c.service.endpoints[e];
-    const bool taken_out = excludes(ruling_override(c, e)) || state.share == 0 ||
-                           (endpoint.requested_weight == 0U && state.weight == 0) ||
-                           are_last_addresses(state.drained, endpoint, nullptr);
-    return !taken_out && named(c.service, e, 1) && state.group.verdict != Readiness::unready &&
-           (state.readiness == Readiness::ready || has_risen(s, c, e));
-}
-
-bool none_fit(const ServiceState& s) { return std::ranges::none_of(s.endpoints, &EndpointState::fit); }
-
-/// Empty if no override compares it with anything, because a turn would format it several times for each site.
-static std::string title_for_overrides(const ServiceContext& c) {
-    const auto names_service = [](const Override& o) { return !o.scope.service.empty(); };
-    return std::ranges::any_of(c.overrides, names_service) ? c.service.title() : "";
-}
-
-const Override* ruling_override(const ServiceContext& c, EndpointIndex e) {
-    if (c.overrides.empty()) return nullptr;
-    const std::string name = title_for_overrides(c);
-    return ruling(c.overrides, place_of(c.model, c.service, name, c.datacenter(e)), c.now.wall);
-}
-
-const Override* freezing_override(const ServiceContext& c) {
-    if (c.overrides.empty()) return nullptr;
-    return freezing(c.overrides, place_of(c.model, c.service, title_for_overrides(c)), c.now.wall);
-}
-
-bool is_forced_up(const ServiceContext& c, EndpointIndex e) {
-    const Override* o = ruling_override(c, e);
-    return o && !excludes(o);
-}
-
-static bool looks_at_something(std::span<const BoundCheck> tier) {
-    return std::ranges::any_of(tier, [](const BoundCheck& b) { return !b.members.empty(); });
-}
-
-std::string unfit_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    const EndpointState& state = s.endpoints[e];
-    if (const Override* o = ruling_override(c, e)) return deed(*o, "it", c.now.wall);
-    const Endpoint& endpoint = c.service.endpoints[e];
-    if (are_last_addresses(state.drained, endpoint, nullptr)) return "its addresses are drained";
-    if (const Override* o =
-            state.weight == 0 ? weighing(c.model, c.service, c.overrides, c.now.wall) : nullptr)
-        return deed(*o, "the service", c.now.wall);
-    if (state.excluded) return "the policy gives it no traffic: its weight is 0, or it is not named there";
-    return observed_reason(s, c, e);
-}
-
-std::string observed_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    const EndpointState& state = s.endpoints[e];
-    const Endpoint& endpoint = c.service.endpoints[e];
-    if (s.followed && is_cold(s, c, e)) {
-        const MemberState* m = copy_culprit(c, e);
-        return m ? member_text(c, *m) : "it is a cold standby, which a switch starts";
-    }
-    if (endpoint.vacant) return "no object has joined the service there";
-    if (endpoint.deleted && !(state.fit && c.service.keeps_deleted())) return deleted_text(endpoint);
-    if (state.share == 0) return "it requests no traffic";
-    if (endpoint.borrows() && endpoint.addresses.empty())
-        return (endpoint.alias ? "its name " : "") + endpoint.source() + " has no address yet";
-    if (state.work.continuity == Continuity::bridged && state.fit)
-        return "enough addresses have worked throughout, and some are in their hold-down";
-    if (state.stall.left_behind) return left_behind_text(c, e);
-    if (state.catch_up.waits && state.readiness == Readiness::ready) return catch_up_text(s, c, e);
-    if (const MemberState* m = culprit(c.bound[e], c.members)) return member_text(c, *m);
-    if (state.observed.readiness == Readiness::unready && state.drained.empty())
-        return "a check under `not` passes";
-    if (catches_up(s, c, e)) return "it has not replicated the writes of the other sites yet";
-    if (state.delays.damping.suppressed) return suppressed_text(c, state);
-    if (state.group.verdict != Readiness::ready && state.readiness == Readiness::ready)
-        return state.group.reason;
-    if (state.degraded) return "it is degraded: " + degraded_text(c, e);
-    if (state.drain_waits) return "its checks pass, and " + state.drain_waits->text;
-    if (state.kept < 1)
-        return "its checks pass, and " + percent(1 - state.kept) + " of its traffic is drained";
-    if (endpoint.backup) return "its checks pass, and it is a backup";
-    if (state.share < 1)
-        return "its checks pass, and it requests " + percent(state.share) + " of its usual traffic";
-    const bool checked =
-        looks_at_something(c.bound[e].application) || looks_at_something(c.bound[e].stateful);
-    return checked ? "its checks pass" : "nothing is checked";
-}
-
-std::string tier_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e,
-                        std::span<const BoundCheck> tier, Readiness verdict) {
-    if (!looks_at_something(tier)) return "nothing is checked";
-    if (verdict == Readiness::ready) return "its checks pass";
-    const MemberState* m = culprit(tier, c.members);
-    return m ? member_text(c, *m) : unfit_reason(s, c, e);
-}
-
-Instant passing_since(const ServiceContext& c, EndpointIndex e) {
-    Instant begin{};
-    c.each_member(e, [&](const MemberState& m) { begin = std::max(begin, m.health.works.begin); });
-    return begin;
 }
 
 } // namespace fairway::policies

@@ -46,23 +46,5 @@ struct Eligibility {
 };
 
 void assess_endpoints(Turn& t);
-bool none_fit(const ServiceState& s);
-/// It would be answered if it had a weight.
-bool could_serve(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
-/// Whether these addresses are all of the endpoint's that could keep it in rotation. `healthy`: of its
-/// healthy ones.
-bool are_last_addresses(std::span<const IpAddress> gone, const Endpoint& endpoint, const Assessment* healthy);
-const Override* ruling_override(const ServiceContext& c, EndpointIndex e); ///< null: its health rules it
-const Override* freezing_override(const ServiceContext& c);                ///< null: none
-bool is_forced_up(const ServiceContext& c, EndpointIndex e);
-/// Names the override or the weight that rules the endpoint, and otherwise returns observed_reason().
-std::string unfit_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
-/// Describes what the checks report of the endpoint, whatever the overrides are.
-std::string observed_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
-/// Why one tier of an endpoint, its application or its database, has this verdict.
-std::string tier_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e,
-                        std::span<const BoundCheck> tier, Readiness verdict);
-/// Begin of the unbroken run of passes of everything the endpoint rests on.
-Instant passing_since(const ServiceContext& c, EndpointIndex e);
 
 } // namespace fairway::policies

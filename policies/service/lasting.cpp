@@ -2,7 +2,7 @@
 
 #include "policies/choose/all_down.hpp"
 #include "policies/service/archive.hpp"
-#include "policies/service/runbook/switch_record.hpp"
+#include "policies/service/database/switch_record.hpp"
 #include "policies/service/service.hpp"
 
 #include <algorithm>

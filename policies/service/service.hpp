@@ -10,33 +10,33 @@
 #include "policies/mistake.hpp"
 #include "policies/report/report.hpp"
 #include "policies/service/announced.hpp"
-#include "policies/service/brake.hpp"
-#include "policies/service/catch_up.hpp"
-#include "policies/service/cold.hpp"
-#include "policies/service/delays.hpp"
+#include "policies/service/answer/group.hpp"
+#include "policies/service/answer/plan.hpp"
+#include "policies/service/answer/ttl.hpp"
+#include "policies/service/database/cold.hpp"
+#include "policies/service/database/failed_promotion.hpp"
+#include "policies/service/database/pair_standing.hpp"
+#include "policies/service/database/primary.hpp"
+#include "policies/service/database/superseded.hpp"
+#include "policies/service/database/switch_end.hpp"
 #include "policies/service/endpoints.hpp"
-#include "policies/service/group.hpp"
 #include "policies/service/lasting.hpp"
-#include "policies/service/latch.hpp"
-#include "policies/service/pair_standing.hpp"
-#include "policies/service/plan.hpp"
-#include "policies/service/primary.hpp"
-#include "policies/service/ramps.hpp"
-#include "policies/service/redundancy.hpp"
-#include "policies/service/runbook/failed_promotion.hpp"
+#include "policies/service/latch/latch.hpp"
 #include "policies/service/runbook/failover_outlook.hpp"
 #include "policies/service/runbook/preflight.hpp"
 #include "policies/service/runbook/rejoin.hpp"
 #include "policies/service/runbook/runbook.hpp"
-#include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch.hpp"
-#include "policies/service/runbook/switch_end.hpp"
-#include "policies/service/site_class.hpp"
-#include "policies/service/stall.hpp"
-#include "policies/service/start.hpp"
-#include "policies/service/ttl.hpp"
+#include "policies/service/sites/brake.hpp"
+#include "policies/service/sites/catch_up.hpp"
+#include "policies/service/sites/delays.hpp"
+#include "policies/service/sites/ramps.hpp"
+#include "policies/service/sites/site_class.hpp"
+#include "policies/service/sites/stall.hpp"
+#include "policies/service/sites/working.hpp"
+#include "policies/service/start/start.hpp"
 #include "policies/service/turn.hpp"
-#include "policies/service/working.hpp"
+#include "policies/service/watchers/redundancy.hpp"
 
 #include <map>
 #include <optional>
@@ -248,5 +248,20 @@ struct Turn {
     void because(EndpointIndex e, std::string reason); ///< the reason is about this endpoint
     void due(Instant when);
 };
+
+/// The same moment, as another service sees it.
+ServiceContext context_of(const ServiceContext& c, ServiceIndex other);
+
+/// Calls `f` for the service, or for each service of its group, with its endpoint in the datacenter of `e`.
+template<class F> void each_in_group(const ServiceContext& c, EndpointIndex e, F f) {
+    if (!c.service.group || !c.binding) return f(c, e);
+    for (const ServiceIndex other : c.model.groups[*c.service.group].services) {
+        const ServiceContext its = context_of(c, other);
+        if (const auto there = its.service.endpoint_in(c.service.endpoints[e].datacenter)) f(its, *there);
+    }
+}
+
+/// Where the service is now, as far as a switch is concerned.
+std::optional<EndpointIndex> seat(const ServiceState& s, const ServiceContext& c);
 
 } // namespace fairway::policies

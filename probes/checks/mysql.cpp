@@ -248,8 +248,8 @@ void set_position(Facts& facts, const GtidCounts& counts, std::string log = all_
 }
 
 /// A primary that also follows another server counts only its own transactions, because their growth tells
-/// that it takes writes (policies/service/divergence.cpp). Its replicas are comparable only if there are no
-/// others.
+/// that it takes writes (policies/service/sites/divergence.cpp). Its replicas are comparable only if there
+/// are no others.
 void set_primary_position(Facts& facts, const std::optional<GtidCounts>& all,
                           const std::optional<GtidCounts>& own) {
     if (all && !facts.replicates.has_value()) set_position(facts, *all);

@@ -1,5 +1,7 @@
 #include "policies/service/runbook/after_fence.hpp"
 
+#include "policies/service/service.hpp"
+
 namespace fairway::policies {
 
 namespace {

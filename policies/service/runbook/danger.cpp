@@ -1,7 +1,7 @@
 #include "policies/service/runbook/danger.hpp"
 
 #include "config/sentence.hpp"
-#include "policies/service/command_text.hpp"
+#include "policies/service/overrides/command_text.hpp"
 
 #include <algorithm>
 

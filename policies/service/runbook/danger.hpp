@@ -4,18 +4,11 @@
 
 #include "config/message.hpp"
 #include "policies/command.hpp"
+#include "policies/service/database/data_loss.hpp"
 #include "policies/service/runbook/blocker.hpp"
 #include "policies/switch.hpp"
 
 namespace fairway::policies {
-
-/// What the switch would cost in data, with the waivers that it has.
-struct DataLoss {
-    /// Only `none` is reported as "no data loss is expected".
-    enum class Kind : std::uint8_t { none, bounded, unknown, split_brain };
-    Kind kind = Kind::unknown;
-    std::string text{}; ///< It is empty if the blockers say all that is known.
-};
 
 struct Danger {
     Blockers blockers;

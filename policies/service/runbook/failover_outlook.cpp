@@ -1,8 +1,9 @@
 #include "policies/service/runbook/failover_outlook.hpp"
 
+#include "policies/service/database/claims.hpp"
+#include "policies/service/database/standbys.hpp"
+#include "policies/service/runbook/automatic_start.hpp"
 #include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/standbys.hpp"
 
 namespace fairway::policies {
 

@@ -1,11 +1,11 @@
 // Whether an automatic failover would complete if the followed datacenter were lost now (G6).
 #include "config/sentence.hpp"
-#include "policies/service/rules.hpp"
+#include "policies/service/database/lock.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/shared_database.hpp"
+#include "policies/service/database/standbys.hpp"
+#include "policies/service/overrides/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/lock.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/standbys.hpp"
 
 namespace fairway::policies {
 

@@ -1,10 +1,10 @@
 #include "policies/service/runbook/fence_evidence.hpp"
 
-#include "policies/service/runbook/data_risk.hpp"
-#include "policies/service/runbook/site_data.hpp"
-#include "policies/service/runbook/steps.hpp"
-#include "policies/service/runbook/trigger.hpp"
-#include "policies/service/runbook/unobserved.hpp"
+#include "policies/service/database/data_risk.hpp"
+#include "policies/service/database/site_data.hpp"
+#include "policies/service/database/steps.hpp"
+#include "policies/service/database/unobserved.hpp"
+#include "policies/service/sites/site_facts.hpp"
 #include "policies/timeouts.hpp"
 
 #include <algorithm>

@@ -1,16 +1,14 @@
 #include "policies/service/runbook/gate.hpp"
 
-#include "policies/service/endpoints.hpp"
-#include "policies/service/refusals.hpp"
-#include "policies/service/roles.hpp"
-#include "policies/service/runbook/data_risk.hpp"
+#include "policies/service/database/data_risk.hpp"
+#include "policies/service/database/database.hpp"
+#include "policies/service/database/offered_commands.hpp"
+#include "policies/service/database/roles.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/steps.hpp"
+#include "policies/service/overrides/rulings.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/steps.hpp"
 #include "policies/service/runbook/switch_view.hpp"
-#include "policies/service/runbook/unobserved.hpp"
-#include "policies/service/troubles.hpp"
 
 #include <algorithm>
 

@@ -1,10 +1,9 @@
 // The gate: whether this name server is the only one that runs the hooks, and its switch is current (L28).
-#include "policies/service/pair.hpp"
+#include "policies/service/database/lock.hpp"
+#include "policies/service/database/pair.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/switch_end.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
-#include "policies/service/runbook/lock.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/switch_end.hpp"
-#include "policies/service/runbook/switch_view.hpp"
 
 namespace fairway::policies {
 

@@ -1,14 +1,13 @@
 // The gate: whether the target has the data, and can take over (L16, G1, G2).
-#include "policies/service/cold.hpp"
+#include "policies/service/database/cold.hpp"
+#include "policies/service/database/data_risk.hpp"
+#include "policies/service/database/site_data.hpp"
+#include "policies/service/database/standbys.hpp"
+#include "policies/service/database/unobserved.hpp"
 #include "policies/service/runbook/after_fence.hpp"
-#include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/fence_evidence.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
-#include "policies/service/runbook/site_data.hpp"
-#include "policies/service/runbook/standbys.hpp"
-#include "policies/service/runbook/steps.hpp"
-#include "policies/service/runbook/switch_view.hpp"
-#include "policies/service/runbook/unobserved.hpp"
+#include "policies/service/sites/site_facts.hpp"
 #include "policies/timeouts.hpp"
 
 #include <algorithm>

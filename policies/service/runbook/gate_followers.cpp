@@ -1,5 +1,5 @@
 // The gate: whether a switch would harm the other services of its database (L15a).
-#include "policies/service/runbook/followers.hpp"
+#include "policies/service/database/followers.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
 
 namespace fairway::policies {

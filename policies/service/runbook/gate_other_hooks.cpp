@@ -1,9 +1,9 @@
 // The gate: the rollback, the rejoin and the hourly preflight (L17, L18).
-#include "policies/service/pair.hpp"
+#include "policies/service/database/database.hpp"
+#include "policies/service/database/pair.hpp"
+#include "policies/service/database/standbys.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/standbys.hpp"
-#include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/sites/site_facts.hpp"
 
 namespace fairway::policies {
 

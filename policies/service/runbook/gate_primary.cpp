@@ -1,11 +1,12 @@
 // The gate: whether another database may accept writes beside the new primary (L17, G3).
+#include "policies/service/database/claims.hpp"
+#include "policies/service/database/standbys.hpp"
+#include "policies/service/database/steps.hpp"
+#include "policies/service/database/trigger.hpp"
+#include "policies/service/database/unreadable.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
-#include "policies/service/runbook/standbys.hpp"
-#include "policies/service/runbook/steps.hpp"
 #include "policies/service/runbook/switch_view.hpp"
-#include "policies/service/runbook/trigger.hpp"
-#include "policies/service/troubles.hpp"
-#include "policies/service/unreadable.hpp"
+#include "policies/service/sites/site_facts.hpp"
 #include "policies/service/when.hpp"
 
 namespace fairway::policies {

@@ -1,7 +1,7 @@
 #include "policies/service/runbook/heir.hpp"
 
-#include "policies/service/runbook/lost_writes.hpp"
-#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/database/lost_writes.hpp"
+#include "policies/service/database/switch_end.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // An operation outlives its initiator: another service of the database, the *heir*, continues it (L15a).
 #pragma once
 
-#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/database/shared_database.hpp"
 
 namespace fairway::policies {
 

@@ -1,8 +1,8 @@
 #include "policies/service/runbook/preflight.hpp"
 
-#include "policies/service/runbook/followers.hpp"
+#include "policies/service/database/followers.hpp"
+#include "policies/service/database/runner.hpp"
 #include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/switch_view.hpp"
 
 namespace fairway::policies {
 
@@ -171,25 +171,6 @@ std::vector<ServiceIndex> preflight_ended(std::span<ServiceState> all, ServiceSt
     }
     for (const ServiceIndex next : next_preflights(all)) affected.push_back(next);
     return affected;
-}
-
-void forget_failed_preflights(ServiceState& s) {
-    s.preflight.outdated = !s.preflight.running.empty();
-    for (EndpointState& e : s.endpoints) {
-        if (e.preflight.failure.empty() && (e.preflight.warnings.empty() || e.preflight.cannot_fence))
-            continue;
-        e.preflight.failure.clear();
-        e.preflight.warnings.clear();
-        e.preflight.ended.reset();
-    }
-}
-
-std::string preflight_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
-    const std::string& failure = s.endpoints[to].preflight.failure;
-    if (failure.empty() || seat(s, c) == to || !c.service.hooks.contains(Hook::Step::preflight)) return {};
-    const std::string node = c.votes ? " on " + c.model.node.name : "";
-    return "a switch to " + c.datacenter(to) + " may fail, because the preflight hook failed" + node + ": " +
-           failure;
 }
 
 std::vector<PreflightReport> preflight_reports(const ServiceState& s, const ServiceContext& c) {

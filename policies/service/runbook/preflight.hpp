@@ -30,10 +30,6 @@ void run_preflight(Turn& t);
 /// Also passes the result on to the other services of the database. Returns those that need a turn for it.
 std::vector<ServiceIndex> preflight_ended(std::span<ServiceState> all, ServiceState& s,
                                           const ServiceContext& c, const HookResult& result, Effects& out);
-/// The service has moved, so a failed preflight says nothing about its next switch.
-void forget_failed_preflights(ServiceState& s);
-std::string preflight_text(const ServiceState& s, const ServiceContext& c,
-                           EndpointIndex to); ///< of its failure
 std::vector<PreflightReport> preflight_reports(const ServiceState& s, const ServiceContext& c);
 
 } // namespace fairway::policies

@@ -4,16 +4,14 @@
 #include "policies/service/runbook/rejoin.hpp"
 
 #include "config/sentence.hpp"
-#include "policies/service/cold.hpp"
-#include "policies/service/pair.hpp"
+#include "policies/service/database/cold.hpp"
+#include "policies/service/database/database.hpp"
+#include "policies/service/database/lost_writes.hpp"
+#include "policies/service/database/pair.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/superseded.hpp"
+#include "policies/service/database/switch_end.hpp"
 #include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/lost_writes.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/standbys.hpp"
-#include "policies/service/runbook/superseded.hpp"
-#include "policies/service/runbook/switch_end.hpp"
-#include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>
 

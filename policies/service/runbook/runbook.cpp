@@ -2,8 +2,8 @@
 
 #include "config/sentence.hpp"
 #include "policies/mistake.hpp"
+#include "policies/service/database/switch_end.hpp"
 #include "policies/service/runbook/after_fence.hpp"
-#include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/service.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 // The runbook: a switch goes one durable step after the other (L15 to L18).
 #pragma once
 
+#include "policies/service/database/steps.hpp"
 #include "policies/service/runbook/danger.hpp"
-#include "policies/service/runbook/steps.hpp"
 #include "policies/timeouts.hpp"
 #include "policies/transition.hpp"
 

@@ -1,44 +1,35 @@
 #include "policies/service/runbook/switch.hpp"
 
 #include "config/sentence.hpp"
+#include "policies/service/database/data_risk.hpp"
+#include "policies/service/database/followers.hpp"
+#include "policies/service/database/lock.hpp"
+#include "policies/service/database/pair.hpp"
+#include "policies/service/database/roles.hpp"
+#include "policies/service/database/runner.hpp"
+#include "policies/service/database/standbys.hpp"
+#include "policies/service/database/switch_end.hpp"
+#include "policies/service/database/trigger.hpp"
+#include "policies/service/database/unreadable.hpp"
 #include "policies/service/decided.hpp"
-#include "policies/service/pair.hpp"
-#include "policies/service/provisional.hpp"
-#include "policies/service/roles.hpp"
+#include "policies/service/latch/provisional.hpp"
+#include "policies/service/overrides/rulings.hpp"
 #include "policies/service/runbook/after_fence.hpp"
-#include "policies/service/runbook/data_risk.hpp"
+#include "policies/service/runbook/automatic_start.hpp"
 #include "policies/service/runbook/fence_evidence.hpp"
-#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/lock.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/standbys.hpp"
-#include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
-#include "policies/service/runbook/trigger.hpp"
-#include "policies/service/unreadable.hpp"
+#include "policies/service/sites/eligibility.hpp"
+#include "policies/service/sites/site_facts.hpp"
+#include "policies/service/when.hpp"
 
 #include <algorithm>
 
 namespace fairway::policies {
 
-bool only_played(const ServiceContext& c, EndpointIndex e) {
-    return c.drill && !c.drill->with_hooks && c.datacenter(e) == c.drill->datacenter;
-}
-
 std::string switch_epoch(const ServiceState& s, const ServiceContext& c) {
     if (!c.service.follows_primary()) return "m" + std::to_string(s.latch.moves);
     return s.followed && s.followed->epoch ? "e" + std::to_string(*s.followed->epoch) : "e-";
-}
-
-bool application_fails(const ServiceContext& c, EndpointIndex e) {
-    const auto fails = [&](Measure measure) {
-        return assess(c.service, c.service.endpoints[e], c.bound[e], c.members, measure).application ==
-               Readiness::unready;
-    };
-    // Other name servers may have seen the start of a cold standby first (L16a).
-    return fails(Measure::passing) && (!c.service.has_cold_standbys() || fails(Measure::recovering));
 }
 
 namespace {

@@ -15,12 +15,8 @@ struct RunbookState {
     void end_drill() { drill_held.clear(); }
 };
 
-/// A drill plays the endpoint lost, and may run nothing for it.
-bool only_played(const ServiceContext& c, EndpointIndex e);
 /// What tells one switch from a later one to the same site: the followed epoch, or how often the latch has
 /// moved.
 std::string switch_epoch(const ServiceState& s, const ServiceContext& c);
-/// The application of `e` is DOWN and failing: one that passes in its hold-down is on its way back.
-bool application_fails(const ServiceContext& c, EndpointIndex e);
 
 } // namespace fairway::policies

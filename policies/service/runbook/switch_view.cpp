@@ -1,24 +1,19 @@
 #include "policies/service/runbook/switch_view.hpp"
 
-#include "policies/service/cold.hpp"
-#include "policies/service/pair.hpp"
+#include "policies/service/database/cold.hpp"
+#include "policies/service/database/data_risk.hpp"
+#include "policies/service/database/followers.hpp"
+#include "policies/service/database/pair.hpp"
+#include "policies/service/database/trigger.hpp"
+#include "policies/service/database/unreadable.hpp"
 #include "policies/service/runbook/after_fence.hpp"
-#include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/fence_evidence.hpp"
-#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/standbys.hpp"
-#include "policies/service/runbook/trigger.hpp"
-#include "policies/service/unreadable.hpp"
+#include "policies/service/sites/site_facts.hpp"
 
 #include <algorithm>
 
 namespace fairway::policies {
-
-std::optional<EndpointIndex> seat(const ServiceState& s, const ServiceContext& c) {
-    if (c.service.follows_primary()) return s.followed ? std::optional(s.followed->endpoint) : std::nullopt;
-    return s.latch.active;
-}
 
 bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     const EndpointState& target = s.endpoints[to];
@@ -33,15 +28,6 @@ bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex
     return target_down(c, to);
 }
 
-bool target_down(const ServiceContext& c, EndpointIndex to) {
-    bool any = false, alive = false;
-    c.each_stateful(to, [&](const MemberState& m) {
-        any = true;
-        alive |= m.health.verdict() != Readiness::unready;
-    });
-    return any && !alive;
-}
-
 bool responds_without_role(const ServiceContext& c, EndpointIndex e) {
     bool responds = false;
     c.each_stateful(e, [&](const MemberState& m) {
@@ -51,11 +37,6 @@ bool responds_without_role(const ServiceContext& c, EndpointIndex e) {
                     c.now.mono - last.ended <= believed_for(m.spec.check->timing);
     });
     return responds;
-}
-
-std::optional<Instant> positions_final(const Switch& running, const ServiceContext& c, EndpointIndex from) {
-    if (running.fence.done()) return c.now.at(running.fence.ended);
-    return witness_of(c, from).lapses ? std::nullopt : primary_lost(c, from);
 }
 
 namespace {

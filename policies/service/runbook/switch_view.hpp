@@ -9,17 +9,6 @@
 
 namespace fairway::policies {
 
-/// Where the service is now, as far as a switch is concerned.
-std::optional<EndpointIndex> seat(const ServiceState& s, const ServiceContext& c);
-
-/// Another service of its group is known not to be fit there.
-inline bool group_fails(const EndpointState& e) { return e.group.verdict == Readiness::unready; }
-
-/// Its application is down, or that of another service of its group.
-inline bool application_is_down(const EndpointState& e) {
-    return proven_application(e) == Readiness::unready || group_fails(e);
-}
-
 /// The service cannot be moved there any more: the site is excluded, its application is down, or its database
 /// fails. Of a cold standby only the copy counts.
 bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
@@ -27,16 +16,11 @@ bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex
 /// The followed primary accepts writes, and the application beside it passes.
 bool is_serving(const ServiceState& s, const ServiceContext& c);
 
-/// All databases there are down.
-bool target_down(const ServiceContext& c, EndpointIndex to);
 /// A database there passes, and is neither a primary nor a standby.
 bool responds_without_role(const ServiceContext& c, EndpointIndex e);
 
 /// No operator has asked for the switch or approved it, and it does not wait for one.
 inline bool by_itself(const Switch& running) { return running.operator_name.empty() && !running.waits(); }
-
-/// From when on the standbys get nothing more from the primary in `from`; unset: they may still.
-std::optional<Instant> positions_final(const Switch& running, const ServiceContext& c, EndpointIndex from);
 
 /// A switch that is requested now is a planned one: the primary in `from` has not failed. `failover` is the
 /// way to leave a datacenter whose application fails at once, so for it the application counts, too.

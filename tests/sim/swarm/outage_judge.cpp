@@ -1,7 +1,7 @@
 // Clients get a dead site or SERVFAIL beside a healthy one only where a key, a command or a documented rule
 // says so, and then a critical alarm is raised.
-#include "policies/service/overrides.hpp"
-#include "policies/service/steering.hpp"
+#include "policies/service/overrides/overrides.hpp"
+#include "policies/service/overrides/steering.hpp"
 #include "tests/sim/swarm/judges.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // The shares in `status`, and those that `--dry-run`, `what-if` or a command's own output announce, are the
 // shares of the A and AAAA answers.
-#include "policies/service/rules.hpp"
-#include "policies/service/steering.hpp"
+#include "policies/service/overrides/rules.hpp"
+#include "policies/service/overrides/steering.hpp"
 #include "tests/sim/swarm/judges.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // The right to run a hook, and the words of an etcd.
 #include "daemon/json/etcd_words.hpp"
 #include "daemon/json/shared_records.hpp"
-#include "policies/service/runbook/lock.hpp"
+#include "policies/service/database/lock.hpp"
 
 #include <doctest/doctest.h>
 

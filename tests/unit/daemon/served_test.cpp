@@ -3,7 +3,7 @@
 #include "daemon/files/served.hpp"
 #include "daemon/files/signed_zones.hpp"
 #include "daemon/first_configuration.hpp"
-#include "policies/service/rules.hpp"
+#include "policies/service/overrides/rules.hpp"
 #include "tests/unit/daemon/scratch.hpp"
 
 #include <doctest/doctest.h>

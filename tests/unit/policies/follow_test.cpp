@@ -1,5 +1,5 @@
 // L13: whose claim to be primary is followed. Every combination of three sites against the law read aloud.
-#include "policies/service/follow.hpp"
+#include "policies/service/database/follow.hpp"
 #include "tests/unit/policies/builders.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // L19: whom an override rules, and until when.
-#include "policies/service/overrides.hpp"
+#include "policies/service/overrides/overrides.hpp"
 #include "tests/unit/policies/builders.hpp"
 
 using namespace fairway;

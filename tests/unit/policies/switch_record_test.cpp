@@ -1,5 +1,5 @@
 // The stored form of a switch: its fields mean what they meant in each release, in both directions.
-#include "policies/service/runbook/switch_record.hpp"
+#include "policies/service/database/switch_record.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,0 +1,119 @@
+#include "policies/service/watchers/impact.hpp"
+
+#include "policies/choose/all_down.hpp"
+#include "policies/service/database/claims.hpp"
+#include "policies/service/database/database.hpp"
+#include "policies/service/database/roles.hpp"
+#include "policies/service/database/site_data.hpp"
+#include "policies/service/sites/site_facts.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+/// Checks that began to fail within this time of each other have seen the same failure.
+constexpr Duration same_failure = 10s;
+
+/// The start of the member's current failure. Replication lag is no failure for clients.
+std::optional<Instant> member_failing_since(const MemberHealth& h) {
+    // A verdict of the cluster counts even if this node's own probes pass.
+    const auto fails = [](Readiness verdict, const Run& own) {
+        return verdict == Readiness::unready && (own.passes == 0 || own.verdict == Readiness::ready);
+    };
+    const bool only_waits = h.shared && h.shared->recovers;
+    if (fails(h.verdict(), h.works) && !only_waits) return h.first_failed.value_or(h.since());
+    if (fails(h.met(), h.meets)) return h.meets.fails > 0 ? h.meets.begin : h.since();
+    return std::nullopt;
+}
+
+/// The tier failed with its latest member. One that had been down long before was not needed.
+std::optional<Instant> tier_failing_since(const ServiceContext& c, std::span<const BoundCheck> tier) {
+    std::vector<Instant> starts;
+    for (const BoundCheck& check : tier)
+        for (const MemberSlot slot : check.members)
+            if (const auto since = member_failing_since(c.members[slot].health)) starts.push_back(*since);
+    if (starts.empty()) return std::nullopt;
+    const Instant latest = std::ranges::max(starts);
+    std::erase_if(starts, [&](Instant start) { return latest - start > same_failure; });
+    return std::ranges::min(starts);
+}
+
+std::optional<Instant> application_failing_since(const ServiceState& s, const ServiceContext& c,
+                                                 EndpointIndex e) {
+    if (s.endpoints[e].observed.application != Readiness::unready) return std::nullopt;
+    const bool outvoted = c.any_member(e, [](const MemberState& m) {
+        return m.health.verdict() == Readiness::unready && m.health.works.verdict == Readiness::ready;
+    });
+    if (!outvoted && !application_fails(c, e)) return std::nullopt;
+    return tier_failing_since(c, c.bound[e].application);
+}
+
+std::optional<Instant> database_failing_since(const ServiceState& s, const ServiceContext& c,
+                                              EndpointIndex e) {
+    if (s.cannot_commit && store_standstill(s, c)) return s.cannot_commit->since;
+    if (!c.service.follows_primary())
+        return s.endpoints[e].observed.stateful == Readiness::unready
+                   ? tier_failing_since(c, c.bound[e].stateful)
+                   : std::nullopt;
+    if (s.absence.no_primary)
+        return primary_lost(c, e).value_or(s.absence.unclaimed_since.value_or(c.now.mono));
+    if (!s.followed) return std::nullopt;
+    if (s.followed->endpoint != e) return primary_lost(c, e);
+    if (primary_has_left(s, c, e)) return primary_lost(c, e).value_or(c.now.mono);
+    if (const auto fault = missing_primary(s, c)) return fault->since;
+    return !s.cannot_commit ? std::nullopt : std::optional(s.cannot_commit->since);
+}
+
+} // namespace
+
+std::optional<ClientFailure> failure_for_clients(const ServiceState& s, const ServiceContext& c,
+                                                 EndpointIndex e) {
+    const auto application = application_failing_since(s, c, e), database = database_failing_since(s, c, e);
+    if (!application && !database) return std::nullopt;
+    return ClientFailure{std::min(application.value_or(Instant::max()), database.value_or(Instant::max())),
+                         database};
+}
+
+/// The fence of this datacenter has just been undone, which explains its outage.
+static bool was_rolled_back(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    return std::ranges::any_of(initiators_of(s, c), [&](const ServiceState* mover) {
+        const auto& end = mover->history.last;
+        return end && !end->done && end->fence_begun && end->from == c.datacenter(e) &&
+               c.now.wall - end->at < 30s;
+    });
+}
+
+/// The site is unhealthy, and single passes since then prove no recovery.
+static bool has_yet_to_rise(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const auto passes = [&](Measure measure) {
+        return both_tiers(assess(c.service, c.service.endpoints[e], c.bound[e], c.members, measure)) ==
+               Readiness::ready;
+    };
+    const auto is_down = [](const MemberState& m) { return m.health.verdict() == Readiness::unready; };
+    return s.endpoints[e].observed.readiness == Readiness::unready && c.any_needed_member(e, is_down) &&
+           !(passes(Measure::recovering) && (passes(Measure::risen) || was_rolled_back(s, c, e)));
+}
+
+bool fails_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const auto is_answered = [&](const Choice& k) { return k.endpoint == e; };
+    return std::ranges::any_of(s.plan.choices, is_answered) &&
+           (failure_for_clients(s, c, e) || has_yet_to_rise(s, c, e));
+}
+
+bool primary_has_left(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    return s.claims.claimed && !c.drill && claims_of(s, c)[e].ended();
+}
+
+bool answer_is_error(const ServiceState& s, const ServiceContext& c) {
+    if (!s.start.served() || s.plan.undecided || !has_family(c.service)) return false;
+    if (s.plan.kind == AnswerPlan::Kind::nodata) return c.service.on_all_down.mode == OnAllDown::Mode::nodata;
+    const auto is_site = [&](const Choice& k) {
+        return k.endpoint != no_endpoint ||
+               (!k.fails() && c.service.on_all_down.mode == OnAllDown::Mode::all);
+    };
+    return std::ranges::none_of(s.plan.choices, is_site);
+}
+
+} // namespace fairway::policies
