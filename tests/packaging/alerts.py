@@ -59,11 +59,11 @@ class World:
     def scrape(self):
         for name, labels in re.findall(r"^(fairway_\w+)(?:\{(.*)\})? ", self.fairway.get("/metrics") + self.signed.get("/metrics"), re.M):
             self.scraped.setdefault(name, set()).update(re.findall(r'(\w+)="', labels))
-        # Nothing here speaks TLS; tests/integration/checks.py sees this one, which has the labels of every member's.
+        # Nothing here speaks TLS; tests/integration/checks/checks.py sees this one, which has the labels of every member's.
         self.scraped["fairway_member_certificate_expiry_timestamp_seconds"] = self.scraped["fairway_member_probe_seconds"]
-        # Nothing here is a cluster; tests/integration/cluster_pages.py sees these.
+        # Nothing here is a cluster; tests/integration/cluster/cluster_pages.py sees these.
         self.scraped.update(fairway_node_heard={"node", "datacenter"}, fairway_nodes_stopped=set())
-        # Nothing here locates clients; tests/integration/locating.py sees this one.
+        # Nothing here locates clients; tests/integration/traffic/locating.py sees this one.
         self.scraped["fairway_data_file_age_seconds"] = {"file", "kind"}
 
     def start(self, name, *command):

@@ -13,7 +13,7 @@ from packages import ROOT, check, debootstrap, run, story, tell
 SUITE = os.environ.get("FAIRWAY_SUITE", "trixie")
 # Whose libraries behave otherwise than those of Debian 12: curl and OpenSSL (https), c-ares (aliases), libmicrohttpd and GnuTLS (remote control).
 # Its Alertmanager is the first with a receiver for Teams Workflows.
-STORIES = ("checks", "alias", "remote", "receivers")
+STORIES = ("checks/checks", "checks/alias", "daemon/remote", "alerts/receivers")
 SERVERS = ("curl", "openssl", "unbound", "tinyproxy", "nghttp2-server", "python3-grpcio", "prometheus", "iproute2", "knot", "prometheus-alertmanager", "python3-yaml")
 
 
@@ -66,7 +66,7 @@ for name in STORIES:
 @story("the hooks work with its MariaDB 11")
 def _(world):
     world.install("mariadb-server", "mariadb-backup", "openssh-client", "procps")
-    world.run("/usr/bin/python3", "-B", "tests/integration/hooks_mysql.py", within=1800)
+    world.run("/usr/bin/python3", "-B", "tests/integration/failover/hooks_mysql.py", within=1800)
 
 
 @story("tests/unit/probes: the answers that those libraries take otherwise")

@@ -137,7 +137,7 @@ def drbd_peer(number: int, connection: str, role: str, replication: str, disk: s
 
 
 def drbd_events(role: str, disk: str, replication: str, peer_disk: str, quorum: bool = True, suspended: bool = False) -> str:
-    """As DRBD 9 prints them. tests/integration/drbd.py covers 8.4."""
+    """As DRBD 9 prints them. tests/integration/failover/drbd.py covers 8.4."""
     link = ("Connecting", "Unknown") if replication == "Off" else ("Connected", "Secondary" if role == "Primary" else "Primary")
     return (f"exists resource name:shop role:{role} suspended:{'quorum' if suspended else 'no'}\n"
             f"exists device name:shop volume:0 minor:0 disk:{disk} client:no quorum:{'yes' if quorum else 'no'}\n"

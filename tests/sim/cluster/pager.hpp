@@ -1,7 +1,7 @@
 // The pager of a simulated cluster: each node's ledger of alerts, and an Alertmanager outside all sites.
 //
 // It groups and deduplicates as Alertmanager does with the shipped configuration (dispatch.aggrGroup and
-// notify.DedupStage). tests/integration/cluster_pages.py has the real one.
+// notify.DedupStage). tests/integration/cluster/cluster_pages.py has the real one.
 #pragma once
 
 #include "daemon/alerts/alarm_ledger.hpp"

@@ -1,5 +1,5 @@
-// The HTTP client against servers on loopback. tests/integration/outgoing.py covers name lookups, proxies and
-// the CAs of the system.
+// The HTTP client against servers on loopback. tests/integration/daemon/outgoing.py covers name lookups,
+// proxies and the CAs of the system.
 #include "config/system/text_file.hpp"
 #include "daemon/client/client.hpp"
 #include "probes/async/group.hpp"

@@ -1,5 +1,6 @@
 // The stateful kinds over HTTP against recorded answers (etcd 3.4.23, Patroni 3.0.2, nats-server 2.9.10 and
-// RabbitMQ 3.10.8 of Debian 12), and the fault matrix for them. Real ones: tests/integration/stores.py.
+// RabbitMQ 3.10.8 of Debian 12), and the fault matrix for them. Real ones:
+// tests/integration/stores/stores.py.
 #include "probes/checks/answers.hpp"
 #include "tests/unit/probes/once.hpp"
 

@@ -1,5 +1,5 @@
 // cassandra: the wire format, and every way for a node to fail. The conversation itself is held against
-// servers that speak versions 3 to 5 strictly: tests/integration/wire_stores.py.
+// servers that speak versions 3 to 5 strictly: tests/integration/stores/wire_stores.py.
 #include "probes/checks/big_endian.hpp"
 #include "probes/checks/cassandra_wire.hpp"
 #include "tests/unit/probes/kinds.hpp"

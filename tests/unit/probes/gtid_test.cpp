@@ -1,4 +1,4 @@
-// GTIDs as numbers of transactions. Real servers: tests/integration/mysql.py.
+// GTIDs as numbers of transactions. Real servers: tests/integration/stores/mysql.py.
 #include "probes/checks/gtid.hpp"
 
 #include <doctest/doctest.h>

@@ -1,5 +1,5 @@
 // kafka: the wire format, SCRAM, and every way for a broker to fail. The conversation itself is held against
-// servers that speak the versions of six releases strictly: tests/integration/wire_stores.py.
+// servers that speak the versions of six releases strictly: tests/integration/stores/wire_stores.py.
 #include "probes/checks/big_endian.hpp"
 #include "probes/checks/kafka_wire.hpp"
 #include "probes/glue/scram.hpp"

@@ -1,5 +1,5 @@
 // mysql: what servers say of themselves, by one that speaks just enough of the protocol. Real ones:
-// tests/integration/mysql.py and galera.py.
+// tests/integration/stores/mysql.py and galera.py.
 #include "probes/checks/mysql_wire.hpp"
 #include "tests/unit/probes/kinds.hpp"
 

@@ -1,4 +1,4 @@
-// redis: what a server, a Sentinel and a node of a cluster say. Real ones: tests/integration/redis.py.
+// redis: what a server, a Sentinel and a node of a cluster say. Real ones: tests/integration/stores/redis.py.
 #include "probes/checks/resp.hpp"
 #include "tests/unit/probes/kinds.hpp"
 

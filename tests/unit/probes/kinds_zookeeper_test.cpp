@@ -1,4 +1,4 @@
-// zookeeper: what srvr says. Real ones: tests/integration/zookeeper.py.
+// zookeeper: what srvr says. Real ones: tests/integration/stores/zookeeper.py.
 #include "tests/unit/probes/kinds.hpp"
 
 using namespace fairway;

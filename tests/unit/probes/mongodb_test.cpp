@@ -1,5 +1,5 @@
 // The mongodb check against answers made after the documentation of hello (MongoDB 7.0).
-// tests/integration/mongodb.py asks servers.
+// tests/integration/stores/mongodb.py asks servers.
 #include "probes/checks/mongodb_wire.hpp"
 #include "tests/unit/probes/once.hpp"
 

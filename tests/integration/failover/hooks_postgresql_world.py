@@ -16,7 +16,7 @@ import threading
 import time
 from typing import Any, Optional
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from lab import Lab, Skip, check, equal, wait_until  # noqa: E402
 from lab.postgres import BIN, PostgresServer, initialize, streaming_to  # noqa: E402
 from lab.postgres_session import PostgresqlSession  # noqa: E402
@@ -24,7 +24,7 @@ from lab.session import Refused, Session  # noqa: E402
 from lab.runbook import as_notepad_saves  # noqa: E402
 
 Rows = set[int]
-SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/runbooks/postgresql"
+SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "packaging/runbooks/postgresql"
 USER = pwd.getpwnam("postgres") if BIN and os.geteuid() == 0 else pwd.getpwuid(os.geteuid())
 AS_USER = ["setpriv", f"--reuid={USER.pw_uid}", f"--regid={USER.pw_gid}", "--clear-groups"] if os.geteuid() == 0 else []
 # wal_keep_size keeps its default of 0.

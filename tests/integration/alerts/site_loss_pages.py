@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """The loss of a site sends one page and one resolution, by Fairway's own posts and through Prometheus. Both use the shipped files unchanged.
 
-    tests/integration/site_loss_pages.py [SERVICES]    20 by default
+    tests/integration/alerts/site_loss_pages.py [SERVICES]    20 by default
 """
 
 import json

@@ -15,7 +15,7 @@ from lab.fairwayd import SANITIZERS, program
 from lab.nginx import Nginx
 from lab.pki import EC, ED25519, issue
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 ANN, BOT = "ann-0123456789abcdef0123", "bot-0123456789abcdef0123"
 EAST, WEST = "east-0123456789abcdef012", "west-0123456789abcdef012"
 SITE = "site.gtm.example.com"

@@ -87,7 +87,7 @@ def _(world: World) -> None:
 
 @story("python3-kubernetes gets, lists and watches it, and understands its refusals", stop=True)
 def _(world: World) -> None:
-    sys.path.sort(key=lambda place: place.endswith("integration"))  # kubernetes.py beside this file is not the library
+    sys.path.sort(key=lambda place: place.endswith("integration/kubernetes"))  # kubernetes.py beside this file is not the library
     from kubernetes import client, watch
     east = world.east
     settings = client.Configuration(host=east.url)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Makes docs/images/status-page.png: the status page of a real daemon after the loss of a datacenter.
 
-    FAIRWAY_BUILD=$PWD/build python3 -B tests/integration/status_picture.py
+    FAIRWAY_BUILD=$PWD/build python3 -B tests/integration/alerts/status_picture.py
 
 Needs the packages chromium, fonts-dejavu-core, nginx, pngquant and postgresql. All servers listen on loopback.
 """
