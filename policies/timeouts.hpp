@@ -8,6 +8,15 @@
 
 namespace fairway::policies {
 
+// ---- The links between nodes (L22, L30)
+
+/// A node sends a heartbeat this often.
+inline constexpr Duration heartbeat_every = 1s;
+/// A node that has sent nothing for this long has no vote.
+inline constexpr Duration node_believed_for = 3s;
+
+static_assert(2 * heartbeat_every < node_believed_for, "one late heartbeat must not cost a node its vote");
+
 // ---- A pair (L30)
 
 /// A node may fail over for this long after its last evidence that the peer cannot be sole.
@@ -27,6 +36,8 @@ inline constexpr Duration dead_link_noticed = 5s;
 
 static_assert(permission_lasts + permission_lasts / 100 + longest_pause < sole_after,
               "a node must not become sole while its peer may still fail over");
+static_assert(longest_restart <= node_believed_for, "a short restart must end before the peer acts");
+static_assert(node_believed_for + heartbeat_every < dead_link_noticed, "a dead link must be noticed in time");
 static_assert(review_every < longest_pause, "the time between two reviews must not count as a pause");
 static_assert(review_every + contact_settles < permission_lasts,
               "a connected node must renew its permission in time");
@@ -75,8 +86,13 @@ static_assert(first_vote_within < others_catch_up,
 
 // ---- Locks and takeovers (L28)
 
-/// Beyond its limit a hook gets two seconds to end before it is killed, and it began up to two seconds after
-/// the record was written. Clocks differ by a hundredth at most.
+/// A hook begins within this time of the request for its lock. Later the node may have stood still.
+inline constexpr Duration lock_valid_for = 2s;
+/// A hook that has waited longer for its lock is judged anew, because the primary may have returned.
+inline constexpr Duration reason_lasts = 3s;
+/// A hook that has exceeded its timeout gets this long to end before it is killed.
+inline constexpr Duration hook_killed_after = 2s;
+/// A lock outlasts the timeout of its hook by this margin, and by a hundredth for the rates of the clocks.
 inline constexpr Duration lock_margin = 7s;
 /// An operator would hardly be faster than this, which is the timeout of the shipped `promote`.
 inline constexpr Duration short_lock = 2min;
@@ -85,6 +101,10 @@ inline constexpr Duration holder_returns_within = 20s;
 /// The node that is first in line may have started since, and never have learned of the switch.
 inline constexpr Duration any_node_takes_over = 10s;
 
+static_assert(lock_valid_for + hook_killed_after < lock_margin, "a hook must end before its lock does");
+static_assert(lock_valid_for < reason_lasts, "a lock that comes in time must leave the reason valid");
+static_assert(reason_lasts <= fresh_answer,
+              "no hook must begin on a reason that is older than a fresh probe");
 static_assert(lock_margin < holder_returns_within,
               "a restarted holder must be able to release its lock before it is reported as lost");
 

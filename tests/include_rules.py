@@ -11,7 +11,7 @@ import sys
 
 # The layers of policies/service/, the lowest first. Each may use those before it, and the headers of the state.
 LAYERS = [f"policies/service/{name}/" for name in ("overrides", "sites", "database", "start", "latch", "runbook", "watchers", "answer")]
-STATE = [f"policies/service/{name}.hpp" for name in ("service", "stage", "decided", "lasting", "layout", "when")]
+STATE = [f"policies/service/{name}.hpp" for name in ("service", "stage", "decided", "lasting", "layout", "running_switch", "when")]
 BELOW_SERVICE = ["config/*", "policies/*", "policies/health/", "policies/choose/", "policies/report/"]
 
 # Folder: what it may include of the tree besides itself. The longest folder that fits a file is its folder.

@@ -63,7 +63,8 @@ void Peers::start() {
     // After a reload of `cluster` the engine still hears those that the former connections brought.
     for (NodeIndex n = 0; n < peers_.size(); ++n)
         if (n != cluster_.self)
-            peers_[n].farewell = loop_.after(believed_for, [this, n] { set_heard(n, false, peers_[n].why); });
+            peers_[n].farewell =
+                loop_.after(policies::node_believed_for, [this, n] { set_heard(n, false, peers_[n].why); });
     streams_.open({[this](NodeIndex n) { opened(n); },
                    [this](NodeIndex n, std::string_view bytes) { received(n, bytes); },
                    [this](NodeIndex n, const std::string& why) { ended(n, why); }});
@@ -372,7 +373,8 @@ std::uint32_t Peers::hears() const {
     std::uint32_t set = 0;
     const Instant now = loop_.now().mono;
     for (std::size_t n = 0; n < peers_.size(); ++n)
-        if (peers_[n].greeted && now - peers_[n].latest < believed_for) set |= std::uint32_t{1} << n;
+        if (peers_[n].greeted && now - peers_[n].latest < policies::node_believed_for)
+            set |= std::uint32_t{1} << n;
     return set;
 }
 
@@ -404,8 +406,8 @@ void Peers::beat() {
         if (!peer.open) continue;
         if (peer.greeted && peer.told_runbook != runs_hooks()) greet(n);
         if (peer.greeted) send(n, mine);
-        if (now.mono - peer.latest >= believed_for) {
-            set_heard(n, false, "it has sent nothing for " + to_string(believed_for));
+        if (now.mono - peer.latest >= policies::node_believed_for) {
+            set_heard(n, false, "it has sent nothing for " + to_string(policies::node_believed_for));
             streams_.end(n);
             peer.open = peer.greeted = false;
             continue;

@@ -24,13 +24,9 @@ namespace fairway::daemon {
 
 class Peers {
   public:
-    static constexpr Duration heartbeat = 1s;
-    static constexpr Duration believed_for = 3s;   ///< without a heartbeat a node has no vote
+    static constexpr Duration heartbeat = policies::heartbeat_every;
     static constexpr Duration after_goodbye = 60s; ///< its last votes count so long
     static constexpr Duration gathered_for = 50ms; ///< votes that change together go together
-    static_assert(policies::longest_restart <= believed_for, "a short restart must end before the peer acts");
-    static_assert(believed_for + heartbeat < policies::dead_link_noticed,
-                  "a dead link must be noticed in time");
     static constexpr Duration differ_for =
         10s; ///< then somebody is told which services are answered otherwise
 

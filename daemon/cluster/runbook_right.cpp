@@ -2,6 +2,7 @@
 
 #include "daemon/json/serialize.hpp"
 #include "daemon/json/shared_records.hpp"
+#include "policies/timeouts.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -174,7 +175,8 @@ void RunbookRight::take(const WishPtr& wish, std::vector<SharedStore::Write> wri
                                   if (!answer.written) return again(wish, 50ms); // another one was faster
                                   hear_of(token);
                                   wish->token = token;
-                                  if (elapsed(wish->asked, loop_.now()) > valid_for) return again(wish, 50ms);
+                                  if (elapsed(wish->asked, loop_.now()) > policies::lock_valid_for)
+                                      return again(wish, 50ms);
                                   if (wish->not_written && is_late(*wish)) return hand_back(wish);
                                   begin(wish);
                               });
@@ -224,7 +226,7 @@ void RunbookRight::not_answered(const WishPtr& wish, const std::string& why) {
 }
 
 bool RunbookRight::is_late(const Wish& wish) const {
-    return wish.request.judged && elapsed(*wish.request.judged, loop_.now()) > reason_lasts;
+    return wish.request.judged && elapsed(*wish.request.judged, loop_.now()) > policies::reason_lasts;
 }
 
 /// The pause lets a node that has stood still notice that it has lost the others.

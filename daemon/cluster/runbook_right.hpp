@@ -23,10 +23,6 @@ class RunbookRight : public HookRunner {
     /// The store may be electing a leader, because a datacenter has just died.
     static constexpr Duration tries_for = 10s;
     static constexpr Duration tries_again_after = 500ms;
-    /// A right that comes later is none: whoever asked may have stood still since.
-    static constexpr Duration valid_for = 2s;
-    /// A hook that has waited longer is handed back to the engine, because the primary may have returned.
-    static constexpr Duration reason_lasts = 3s;
     /// A store that a reload has replaced answers nobody.
     static constexpr Duration answers_within = 8s;
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/hooks/helper.hpp"
+#include "policies/timeouts.hpp"
 
 #include <sys/wait.h>
 
@@ -12,8 +13,7 @@ namespace fairway::daemon {
 class HookChild {
   public:
     using Clock = std::chrono::steady_clock;
-    static constexpr std::chrono::seconds grace{
-        2}; ///< from TERM to KILL: time to release a lock, not to finish
+    static constexpr Duration grace = policies::hook_killed_after; ///< time to release a lock, not to finish
 
     /// Forks; a failure to is its end. The child calls `announce` with its process group before the hook
     /// runs, so that the daemon can end that group whenever the helper dies.

@@ -24,14 +24,6 @@ constexpr Duration clock_is_set_within = 10min;
 
 } // namespace
 
-void shift(Switch& s, WallTime::duration by) {
-    for (WallTime* t : {&s.started, &s.step_since}) *t += by;
-    if (s.stepped) *s.stepped += by;
-    if (s.fence.done()) s.fence.ended += by;
-    for (std::optional<HookRun>* hook : {&s.last_hook, &s.hook_before})
-        if (*hook) (*hook)->requested += by;
-}
-
 void Engine::State::follow_clock(Effects& out, Now now) {
     if (now.mono >= clock_proved && !said_before.empty()) {
         said_before.clear();
@@ -82,7 +74,7 @@ void Engine::State::leap(std::chrono::milliseconds step, Effects& out, Now now) 
         drill->report.until += step;
     }
     for (ServiceState& s : services) {
-        if (s.running) shift(*s.running, step);
+        if (s.running) s.running.shift(step);
         if (s.rejoin) s.rejoin->since += step;
         if (s.diverging_since) *s.diverging_since += step;
         out.services.push_back(stored(s, *model, now));

@@ -497,7 +497,7 @@ void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now
     if (!s.running) return;
     const auto claims = claims_of(s, c);
     const bool promoted = s.running->promotion_begun;
-    RunbookStep step = policies::hook_ended(*s.running, s.runbook.hook_running, result, runbook_view(s, c, claims));
+    RunbookStep step = s.running.hook_ended(result, runbook_view(s, c, claims));
     std::ranges::move(step.transitions, std::back_inserter(out.transitions));
     if (promoted && !s.running->promotion_begun) note_promotion(*index, s.running->to, false, out, now);
     if (promoted && result.ok && !result.warnings.empty()) note_relaxed(s, c, result.warnings.back(), out);
@@ -511,7 +511,7 @@ void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now
         c.each_stateful(*to, [&](const MemberState& m) { out.look.push_back(m.id); });
     if (step.ended) {
         note_end(s, c, end_of(*s.running, out.transitions.back().reason, now.wall));
-        s.running.reset();
+        s.running.end();
     }
     if (step.changed) out.services.push_back(stored(s, *model, now));
 }
@@ -526,10 +526,7 @@ Effects Engine::hook_reported(const HookProgress& progress, Now now) {
         if (!index) return;
         ServiceState& s = state_->services[*index];
         if (progress.step == Hook::Step::rejoin) s.rejoin_hook.progress = progress.text;
-        if (!s.runbook.hook_running || s.running->id != progress.switch_id || hook_step(s.running->step) != progress.step)
-            return;
-        s.running->progress_text = progress.text;
-        state_->share_switch(*index, out, now);
+        if (s.running.hook_reported(progress)) state_->share_switch(*index, out, now);
     });
 }
 

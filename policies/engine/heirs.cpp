@@ -13,12 +13,12 @@ namespace {
 
 bool awaits_result(const ServiceState& s, const std::string& switch_id, Hook::Step step) {
     if (step == Hook::Step::rejoin) return s.rejoin_hook.running && s.rejoin->switch_id == switch_id;
-    return s.runbook.hook_running && s.running->id == switch_id;
+    return s.running.hook_running() && s.running->id == switch_id;
 }
 
 /// A preflight changes nothing, so it blocks no other hook.
 std::optional<DetachedHook> blocking_hook(const ServiceState& s, const ServiceContext& c) {
-    const auto step = s.runbook.hook_running ? hook_step(s.running->step) : std::nullopt;
+    const auto step = s.running.hook_running() ? hook_step(s.running->step) : std::nullopt;
     if (!s.rejoin_hook.running && (!step || step == Hook::Step::preflight)) return std::nullopt;
     DetachedHook hook = s.rejoin_hook.running ? DetachedHook{s.rejoin->switch_id, Hook::Step::rejoin}
                                               : DetachedHook{s.running->id, *step};
@@ -71,10 +71,9 @@ std::vector<Engine::State::Removed> Engine::State::take_operations(const Model& 
     for (ServiceState& s : services) {
         if (next.find_service(model->services[s.index].name)) continue;
         Removed removed{legacy_of(s, context(s.index, now)), s};
-        if (!removed.legacy.running) removed.state.running.reset();
-        if (!removed.state.running) removed.state.runbook.forget_hook();
+        if (!removed.legacy.running) removed.state.running.end();
         if (removed.legacy.running || removed.legacy.rejoin) all.push_back(std::move(removed));
-        s.running.reset();
+        s.running.end();
         s.rejoin.reset();
     }
     return all;

@@ -91,7 +91,7 @@ void RecordSync::take_agreed_place(ServiceState& s, const SharedLatch& latch) {
         outgoing_.latches.push_back(shared_latch_of(s, model_));
         return;
     }
-    if (s.running) s.running->overtaken = true; // this node was away, and the others have gone on
+    if (s.running) s.running.note_overtaken(); // this node was away, and the others have gone on
     s.latch.provisional.reset();
     s.latch.moves = latch.moves;
     follow_latch(s, *to);

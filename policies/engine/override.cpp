@@ -425,7 +425,7 @@ void Engine::State::let_fenced_switch_pass(ServiceIndex frozen, Effects& out, No
     });
     if (!fenced) return;
     ServiceState& initiator = services[fenced.initiator->index];
-    initiator.running->while_frozen = true;
+    initiator.running.pass_freeze();
     out.services.push_back(stored(initiator, *model, now));
 }
 

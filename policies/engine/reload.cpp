@@ -159,13 +159,13 @@ void carry_over(ServiceState& s, ServiceIndex index, const Handover& models, Now
     if (s.followed) s.site.endpoint = s.followed->endpoint;
     if (s.frozen) s.plan = *s.frozen; // is answered as it was
 
-    if (s.running) rename(*s.running, models.names);
+    if (s.running)
+        s.running.rename(name_now(models.names, s.running->from), name_now(models.names, s.running->to));
     if (s.rejoin) rename(*s.rejoin, models.names);
     if (s.fault) rename(s.fault->datacenter, models.names);
 
     // What is under way goes on where it still can.
-    if (s.running && !models.after.endpoint_in(after, s.running->to)) s.running.reset();
-    if (!s.running) s.runbook.forget_hook();
+    if (s.running && !models.after.endpoint_in(after, s.running->to)) s.running.end();
     if (!s.rejoin) s.rejoin_hook.forget();
 
     if (s.start.has_answer()) s.born = now.mono;

@@ -71,7 +71,7 @@ std::string preferred(const ServiceContext& c) {
 
 /// What keeps a switch that needs no approval from its next step; empty: nothing does.
 std::string switch_waits_for(const ServiceState& s, const ServiceContext& c) {
-    if (!s.running || s.running->waits() || s.runbook.hook_running || s.running->rolled_back()) return {};
+    if (!s.running || s.running->waits() || s.running.hook_running() || s.running->rolled_back()) return {};
     if (!hook_step(s.running->step) && s.running->step != SwitchStep::catch_up) return {};
     const Blockers all = blockers(gate_step(s.running->step), *s.running, {s, c, claims_of(s, c)});
     const Blocker* first = foremost(all);
@@ -227,7 +227,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
                     .reason = as_sentence(reason_text(s, c)),
                     .since = s.answer.since,
                     .ttl = s.plan.ttl,
-                    .running = s.running};
+                    .running = s.running.get()};
     r.store_stalled = s.cannot_commit && store_standstill(s, c);
     if (r.state == ServiceStatus::all_down) r.state_detail = to_string(c.service.on_all_down.mode);
     if (r.state == ServiceStatus::switching) r.state_detail = step_text(*s.running);

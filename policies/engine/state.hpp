@@ -396,9 +396,6 @@ void carry_over(ServiceState& s, ServiceIndex index, const Handover& models, Now
 /// Not fit, perhaps, but it passes: it is used at once where nothing else is fit (L10).
 bool usable_if_needed(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 
-/// Moves all moments of a switch to a wall clock that is so far ahead.
-void shift(Switch& s, WallTime::duration by);
-
 /// What a member's key begins with: the kind, and what is looked at (config/check.cpp).
 std::string place_in(const std::string& key);
 std::string override_text(const Override& o); ///< "the drain of datacenter east"

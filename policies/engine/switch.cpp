@@ -119,9 +119,8 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     if (cause != SwitchCause::requested_failback) add_sentence(caveat, failback_notice(s, c, to));
     if (s.running) note_abort(s, c, who + " has started another switch.", out);
     end_damping(index, to, out, now);
-    s.runbook.forget_hook();
     s.pair.cleared_switch = draft.no_loss() ? "" : draft.id; // An operator's failover needs no peer.
-    s.running = std::move(draft);
+    s.running.begin(std::move(draft));
     update(s, out, now);
     Transition& t =
         add_transition(out.transitions, c, Change::switch_started, Severity::info, s.running->reason);
@@ -223,13 +222,11 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
         if (const std::string witness = never_runs_hooks(c); !witness.empty()) return refused(witness);
         const Danger danger = danger_of(s, c, *s.running, claims_of(s, c));
         // Without that blocker the lock is requested, whatever the options are.
-        s.running->waivers.erase({BlockerId::without_cluster});
-        if (danger.needs(Blocker::Flag::without_cluster))
-            s.running->waivers.insert({BlockerId::without_cluster});
+        const bool without_cluster = danger.needs(Blocker::Flag::without_cluster);
         s.pair.cleared_switch = s.running->id;
+        const Accepted flags{a.accept_two_primaries, a.accept_unknown, a.accept_unhealthy};
         RunbookStep step =
-            approve(*s.running, s.runbook.hook_running, who, runbook_view(s, c, claims_of(s, c)),
-                    {a.accept_two_primaries, a.accept_unknown, a.accept_unhealthy});
+            s.running.approve(who, runbook_view(s, c, claims_of(s, c)), flags, without_cluster);
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
         out.hooks.insert(out.hooks.end(), step.hooks.begin(), step.hooks.end());
         update(s, out, now);
@@ -327,10 +324,10 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
                 .message = "the alarm about the failed promotion has ended. No hook has run"};
     }
     const std::string id = s.running->id;
-    const bool untouched = !past_return(*s.running, s.runbook.hook_running);
+    const bool untouched = !past_return(*s.running, s.running.hook_running());
     if (abort_rolls_back(a, s, c)) {
         RunbookStep step =
-            roll_back(*s.running, who + " has aborted the switch", runbook_view(s, c, claims_of(s, c)));
+            s.running.roll_back(who + " has aborted the switch", runbook_view(s, c, claims_of(s, c)));
         std::ranges::move(step.transitions, std::back_inserter(out.transitions));
         const Blockers in_the_way = blockers(GateStep::unfence, *s.running, {s, c, claims_of(s, c)});
         update(s, out, now);
@@ -344,7 +341,7 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
                     "switch " + id + " is rolled back by the unfence hook. To watch it: fairwayctl status"};
     }
     note_abort(s, c, who + " has aborted the switch.", out);
-    s.running.reset();
+    s.running.end();
     update(s, out, now);
     return {.accepted = true,
             .message = "switch " + id + " is aborted. " +

@@ -17,7 +17,7 @@ namespace {
 
 /// What others have to know of it: another text is news to them.
 std::string gist(const ServiceState& service) {
-    const std::optional<Switch>& s = service.running;
+    const std::optional<Switch>& s = service.running.get();
     if (!s) return service.rejoin ? "rejoin " + service.rejoin->switch_id + service.rejoin->failure : "";
     return s->id + ' ' + std::string(step_text(*s)) + ' ' + std::string(to_string(s->step)) +
            (s->approved ? " approved " : " ") + (s->fence.begun() ? "fenced " : "") +
@@ -270,7 +270,7 @@ std::optional<NodeIndex> Engine::in_charge(const Command& given, Now now) const 
     const Command command = st.for_initiator(given, now);
     if (const auto* approval = std::get_if<Approve>(&command.what)) {
         const auto has = [&](const std::optional<Switch>& s) { return s && s->id == approval->switch_id; };
-        if (std::ranges::any_of(st.services, [&](const ServiceState& s) { return has(s.running); }))
+        if (std::ranges::any_of(st.services, [&](const ServiceState& s) { return has(s.running.get()); }))
             return std::nullopt;
         for (const auto& [service, elsewhere] : st.votes.switches)
             if (has(elsewhere.is) && !st.votes.orphaned(elsewhere)) return elsewhere.node;

@@ -122,8 +122,7 @@ void apply(Turn& t, SwitchDecision&& d) {
     t.out.hooks.insert(t.out.hooks.end(), d.hooks.begin(), d.hooks.end());
     if (d.ended && d.ended->undone) t.due(t.c.now.mono + 1ms); // The site may serve already.
     if (d.ended) note_end(t.s, t.c, std::move(*d.ended));
-    t.s.running = std::move(d.running);
-    t.s.runbook.hook_running = d.hook_running;
+    t.s.running.advance(std::move(d.running), d.hook_running);
     t.s.runbook.drill_held = std::move(d.drill_held);
     t.latched |= d.durable;
     if (d.to) {

@@ -354,7 +354,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("frozen", s.frozen);
     a("frozen_order", s.freeze.order);
     a("kept", s.answer.kept);
-    a("running", s.running);
+    a("running", s.running.get(), [&](auto read) { s.running.advance(std::move(read), false); });
     a("ends", s.history.ends);
     a("failed_over", s.history.failed_over);
     a("unproven", s.history.unproven);
@@ -422,7 +422,7 @@ void resume(ServiceState& s, const Model& model, Now now, PlanCache* cache) {
     if (!limited) s.shedding.limits.clear();
     else s.shedding.acted = now.mono; // what it has come to is seen one lag from now at the earliest
     s.absence.critical &= s.absence.no_primary;
-    if (s.running && !ArchiveContext{&model, s.index}.site_in(s.running->to)) s.running.reset();
+    if (s.running && !ArchiveContext{&model, s.index}.site_in(s.running->to)) s.running.end();
     if (!s.start.warm()) s.answer.kept.reset();
     const std::size_t classes = model.clients->classes.size();
     for (auto* plan : {&s.frozen, &s.answer.kept}) {
@@ -462,7 +462,7 @@ StoredService stored_switch(const ServiceState& s, const Model& model) {
     const ArchiveContext nowhere; // a switch names its sites
     Writer writer(nowhere);
     writer("service", title);
-    writer("running", s.running);
+    writer("running", s.running.get());
     writer("rejoin", s.rejoin);
     return {title, std::move(writer).all()};
 }
@@ -517,7 +517,7 @@ void restore(ServiceState& s, const Stored& from, const Model& model, Now now, c
     Reader reader(at, from, &whole);
     describe(reader, s);
     const auto rename = [&](std::string& datacenter) { datacenter = name_now(names, datacenter); };
-    if (s.running) rename(s.running->from), rename(s.running->to);
+    if (s.running) s.running.rename(name_now(names, s.running->from), name_now(names, s.running->to));
     if (s.rejoin) rename(s.rejoin->datacenter), rename(s.rejoin->to);
     resume(s, model, now, cache);
 }

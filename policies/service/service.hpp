@@ -10,7 +10,9 @@
 #include "policies/mistake.hpp"
 #include "policies/report/report.hpp"
 #include "policies/service/announced.hpp"
+#include "policies/service/answer/freeze.hpp"
 #include "policies/service/answer/group.hpp"
+#include "policies/service/answer/last_answer.hpp"
 #include "policies/service/answer/plan.hpp"
 #include "policies/service/answer/ttl.hpp"
 #include "policies/service/database/cold.hpp"
@@ -27,6 +29,7 @@
 #include "policies/service/runbook/rejoin.hpp"
 #include "policies/service/runbook/runbook.hpp"
 #include "policies/service/runbook/switch.hpp"
+#include "policies/service/running_switch.hpp"
 #include "policies/service/sites/brake.hpp"
 #include "policies/service/sites/catch_up.hpp"
 #include "policies/service/sites/delays.hpp"
@@ -74,7 +77,7 @@ struct EndpointState : Eligibility {
     SiteRank rank;            ///< rank_sites() writes it.
     bool had_primary = false; ///< note_primaries() sets it for a service without `follow`.
     bool owes_rejoin = false; ///< await_rejoin() and run_rejoin() queue a further superseded site with it.
-    std::optional<Instant> left_answer{}; ///< decide() notes when the service last moved away.
+    std::optional<Instant> left_answer{}; ///< adopt_plan() notes when the service last moved away.
 };
 
 /// The verdict that counts for a promotion, for which every hold-down is awaited.
@@ -111,7 +114,7 @@ struct ServiceState {
     PairStanding pair; ///< The functions of pair.hpp write it, and commands clear an operation in it.
 
     // These members belong to the runbook.
-    std::optional<Switch> running; ///< apply() and hook_ended() advance it, and commands begin or abort it.
+    RunningSwitch running;
     RunbookState runbook;
     SwitchHistory history;
     std::optional<FailedPromotion> failed_promotion; ///< The functions of failed_promotion.hpp write it.
@@ -124,9 +127,9 @@ struct ServiceState {
     std::string followers_woken_for; ///< The engine's wake_followers() notes the id of the switch.
 
     // These members make up the answer.
-    AnswerPlan plan; ///< decide() writes it.
+    AnswerPlan plan; ///< adopt_plan() and hold_answer() write it.
     LastAnswer answer;
-    /// The engine's review_freezes() sets it, and decide() and RecordSync update it.
+    /// The engine's review_freezes() sets it, and refreeze() and RecordSync update it.
     std::optional<AnswerPlan> frozen;
     FreezeState freeze;
     OutageState outage;
@@ -241,9 +244,12 @@ struct Turn {
     bool group_split = false; ///< fit somewhere, but nowhere where all of its group are
     bool was_served = false;  ///< before the turn
     std::vector<SiteClaim> claims{};
-    bool abstains = false; ///< this node cannot know whether its site has the primary (L30)
+    bool abstains = false;        ///< this node cannot know whether its site has the primary (L30)
+    bool claim_confirmed = false; ///< A second probe has seen the claim of the followed site.
 
     const std::string& datacenter(EndpointIndex e) const { return c.datacenter(e); }
+    /// The service has got its first answer in this turn.
+    bool has_opened() const { return !was_served && s.start.served(); }
     Transition& say(Change change, Severity severity, std::string reason);
     void because(EndpointIndex e, std::string reason); ///< the reason is about this endpoint
     void due(Instant when);

@@ -47,7 +47,7 @@ std::optional<Instant> frozen_address_fails_since(const ServiceState& s, const S
 
 /// The failure is reported for the whole service or endpoint, or is part of a switch.
 bool has_wider_alarm(const ServiceState& s, EndpointIndex e) {
-    if (s.outage.all_down || s.runbook.hook_running) return true;
+    if (s.outage.all_down || s.running.hook_running()) return true;
     if (e == no_endpoint) return false;
     const EndpointState& state = s.endpoints[e];
     return state.cold_start.pending || (state.observed.readiness == Readiness::unready && !state.excluded);

@@ -51,9 +51,9 @@ std::vector<ServiceIndex> sharers_in(std::set<ServiceIndex> Database::*list, con
     return found;
 }
 
-template<class T>
+template<class T, class Holder>
 std::vector<Operation<T>> operations_of(const ServiceState& s, const ServiceContext& c,
-                                        std::optional<T> ServiceState::*field,
+                                        Holder ServiceState::*field,
                                         const std::map<std::string, Assembly::Copy<T>>* copies) {
     std::vector<Operation<T>> all;
     const auto add_own = [&](const ServiceState& of) {

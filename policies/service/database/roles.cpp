@@ -143,7 +143,7 @@ std::optional<RoleFault> serves_standby(const ServiceState& s, const ServiceCont
 
 std::optional<RoleFault> missing_primary(const ServiceState& s, const ServiceContext& c) {
     if (!s.followed || !s.claims.claimed ||
-        std::ranges::any_of(initiators_of(s, c), [](auto* one) { return one->runbook.hook_running; }))
+        std::ranges::any_of(initiators_of(s, c), [](auto* one) { return one->running.hook_running(); }))
         return std::nullopt;
     const EndpointIndex e = s.followed->endpoint;
     if (c.bound[e].stateful.size() == 1 && c.bound[e].stateful.front().members.size() == 1)

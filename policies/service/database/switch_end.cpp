@@ -132,7 +132,7 @@ std::string void_reason(const Switch& w, const ServiceState& s, const ServiceCon
 }
 
 void drop_void_switch(Turn& t) {
-    if (!t.s.running || t.s.runbook.hook_running) return;
+    if (!t.s.running || t.s.running.hook_running()) return;
     const Switch& w = *t.s.running;
     std::string why = void_reason(w, t.s, t.c);
     if (why.empty() && !is_outdated(w, t.c)) return;
@@ -143,7 +143,7 @@ void drop_void_switch(Turn& t) {
     said.to = said.datacenter = w.to;
     if (const SwitchEnd* end = ended_by(w, t.s)) t.s.history.last = std::make_shared<SwitchEnd>(*end);
     else if (!why.empty()) note_end(t.s, t.c, end_of(w, std::move(why), t.c.now.wall));
-    t.s.running.reset();
+    t.s.running.end();
     t.noted = true;
 }
 

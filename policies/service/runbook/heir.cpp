@@ -80,12 +80,8 @@ void inherit_primary(ServiceState& heir, const ServiceState& removed) {
 
 void inherit_switch(ServiceState& heir, const ServiceContext& c, ServiceState& removed) {
     if (!removed.running || (heir.running && is_at_work(*heir.running))) return;
-    heir.running = std::move(removed.running);
-    heir.running->service = c.service.title();
-    heir.running->while_frozen |= heir.frozen && !removed.frozen && heir.running->fence.begun();
-    // Each service counts its own terms.
-    if (heir.running->term) heir.running->term = heir.reign.term;
-    heir.runbook.hook_running = removed.runbook.hook_running;
+    heir.running.inherit(std::move(removed.running), c.service.title(), heir.reign.term);
+    if (heir.frozen && !removed.frozen && heir.running->fence.begun()) heir.running.pass_freeze();
     heir.pair.cleared_switch = removed.pair.cleared_switch;
 }
 

@@ -222,7 +222,7 @@ std::string refusal_of(const Abort& a, const ServiceState& s, const ServiceConte
     if (!s.running) return "no switch of " + a.service + " is under way";
     const Switch& w = *s.running;
     const bool rolls_back = abort_rolls_back(a, s, c);
-    if (const auto why = rolls_back ? std::nullopt : past_return(w, s.runbook.hook_running, a.force))
+    if (const auto why = rolls_back ? std::nullopt : past_return(w, s.running.hook_running(), a.force))
         return "switch " + w.id + " cannot be aborted: " + *why;
     const bool restarts_primary = rolls_back && w.is_automatic() && c.service.follows_primary();
     if (w.requested() || s.frozen || restarts_primary || !runbook_view(s, c, claims_of(s, c)).cause_holds)
@@ -302,7 +302,7 @@ std::string failback_notice(const ServiceState& s, const ServiceContext& c, Endp
 }
 
 bool abort_rolls_back(const Abort& a, const ServiceState& s, const ServiceContext& c) {
-    return !a.force && !s.runbook.hook_running && can_roll_back(*s.running, c.service);
+    return !a.force && !s.running.hook_running() && can_roll_back(*s.running, c.service);
 }
 
 } // namespace fairway::policies

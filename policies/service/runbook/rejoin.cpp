@@ -196,6 +196,7 @@ void await_rejoin(Turn& t, const Switch& done) {
 }
 
 void run_rejoin(Turn& t) {
+    if (t.led) return;
     review_relaxed(t);
     if (const Rejoin* left = t.s.rejoin || t.s.running ? nullptr : rejoin_left_behind(t.s, t.c);
         left && !has_ended(*left, t.s)) {

@@ -48,8 +48,8 @@ class Stage {
         : s_(s),
           c_(c),
           claims_(claims),
-          d_{.running = s.running,
-             .hook_running = s.runbook.hook_running,
+          d_{.running = s.running.get(),
+             .hook_running = s.running.hook_running(),
              .drill_held = s.runbook.drill_held} {}
 
     SwitchDecision decide() {

@@ -7,11 +7,8 @@ namespace fairway::policies {
 
 /// apply() writes the decisions of judge_switch().
 struct RunbookState {
-    bool hook_running = false; ///< hook_ended() clears it.
-    std::string drill_held;    ///< The text says what a drill has not done for the service.
+    std::string drill_held; ///< The text says what a drill has not done for the service.
 
-    /// The switch that awaited the hook is gone.
-    void forget_hook() { hook_running = false; }
     void end_drill() { drill_held.clear(); }
 };
 

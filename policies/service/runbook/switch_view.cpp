@@ -108,7 +108,7 @@ bool is_planned(const ServiceState& s, const ServiceContext& c, EndpointIndex fr
 
 bool repeats_fence(const Switch& running, const ServiceState& s, const ServiceContext& c) {
     const bool paused = c.votes || running.fence.failed() || running.waits();
-    return paused && running.fence.begun() && !running.fence.voided && !s.runbook.hook_running &&
+    return paused && running.fence.begun() && !running.fence.voided && !s.running.hook_running() &&
            running.step == SwitchStep::fence;
 }
 

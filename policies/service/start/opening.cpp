@@ -414,9 +414,9 @@ std::optional<EndpointIndex> served_without_verdict(const Turn& t) {
     return blind ? std::optional(e) : std::nullopt;
 }
 
-void open_follower(Turn& t, bool claim_confirmed) {
+void open_follower(Turn& t) {
     const bool late = t.c.now.mono - t.s.born >= long_opening;
-    const bool ready = claim_confirmed || (t.s.start.warm() && t.s.followed);
+    const bool ready = t.claim_confirmed || (t.s.start.warm() && t.s.followed);
     const bool about_to_follow =
         t.c.votes && (told_primary(t) || std::ranges::any_of(t.claims, &SiteClaim::fresh));
     if (!ready && !(late && (t.s.followed || (all_judged(t) && !about_to_follow)))) {
@@ -445,7 +445,7 @@ std::string never_passed_text(const ServiceState& s, const ServiceContext& c) {
     return text;
 }
 
-void open_service(Turn& t, bool claim_confirmed) {
+void open_service(Turn& t) {
     follow_active_site(t);
     if (t.s.start.served() || awaits_active_site(t.s, t.c)) return;
     if (t.s.frozen && !freezing_override(t.c)) { // it was restored, and has ended since
@@ -468,7 +468,7 @@ void open_service(Turn& t, bool claim_confirmed) {
     const bool known_before = t.c.now.mono == t.s.born && !t.s.answer.kept;
     if (t.s.start.keeps_plan() && t.c.doubt)
         t.s.born = t.c.now.mono; // what doubts itself decides nothing anew
-    if (t.c.service.follows_primary()) return open_follower(t, claim_confirmed);
+    if (t.c.service.follows_primary()) return open_follower(t);
     Opening& o = *t.s.start.opening();
     const bool any = std::ranges::any_of(t.s.endpoints, usable_here);
     const bool nobody = std::ranges::all_of(t.s.endpoints, &EndpointState::excluded);

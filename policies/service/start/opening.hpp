@@ -5,7 +5,7 @@
 
 namespace fairway::policies {
 
-void open_service(Turn& t, bool claim_confirmed);
+void open_service(Turn& t);
 AnswerPlan opening_plan(Turn& t);  ///< until the service is opened
 AnswerPlan unjudged_plan(Turn& t); ///< nothing is fit, and not everything is judged
 bool some_unjudged(const Turn& t); ///< an endpoint that could be answered
