@@ -50,8 +50,8 @@ void Controller::State::review_alarms(std::vector<Alarm>& alarms) {
 }
 
 /// With its incidents grouped.
-Report Controller::State::make_report() {
-    Report r = engine.report(loop.now());
+Report Controller::State::make_report(Report earlier) {
+    Report r = engine.report(loop.now(), std::move(earlier));
     r.generation = publisher.generation();
     r.node = engine.model().node.name;
     r.status_url = status_page_url(engine.model());
@@ -65,7 +65,10 @@ Report Controller::State::make_report() {
 
 void Controller::State::review_incidents() {
     const bool quiet = alarm_book.empty() && engine.overrides().empty();
-    if (!still && incidents.is_due(last_id + alarm_changes, quiet, loop.now())) incidents.take(make_report());
+    if (quiet) reviewed = {};
+    if (still || !incidents.is_due(last_id + alarm_changes, quiet, loop.now())) return;
+    reviewed = make_report(std::move(reviewed));
+    incidents.take(reviewed);
 }
 
 bool Controller::State::store_fails(const std::string& part) const {

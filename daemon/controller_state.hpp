@@ -34,6 +34,8 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     policies::Engine engine;
     Publisher publisher;
     IncidentSteps incidents;
+    policies::Report
+        reviewed; ///< The next review of the incidents renews only its entries that have changed.
     std::uint64_t last_id;
     Instant configured = loop.now().mono; ///< by the start or the last reload
 
@@ -84,7 +86,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
 
     bool set_alarm(policies::Alarm alarm, bool announced);
     void review_alarms(std::vector<policies::Alarm>& alarms);
-    policies::Report make_report();
+    policies::Report make_report(policies::Report earlier = {});
     void review_incidents();
     bool store_fails(const std::string& part) const;
     bool set_store_alarm(const std::string& part, const std::string& text);

@@ -47,7 +47,7 @@ bool IncidentSteps::is_due(std::uint64_t changes, bool quiet, Now now) {
     return due;
 }
 
-void IncidentSteps::take(policies::Report report) {
+void IncidentSteps::take(policies::Report& report) {
     const Instant now = taken_ = report.at.mono;
     membership_.cut_off = report.cluster && report.cluster->cut_off;
     tracker_.take_membership(membership_, now);

@@ -19,7 +19,7 @@ class IncidentSteps {
     /// Whether a step could find anything, so that a report is worth its cost. `changes` counts the
     /// transitions and alarms so far. `quiet`: no alarm or override exists.
     bool is_due(std::uint64_t changes, bool quiet, Now now);
-    void take(policies::Report report);
+    void take(policies::Report& report);
 
     /// Whether another node is connected, and the cluster of the model in force.
     void connection(const std::string& node, bool heard, const Cluster& cluster, Instant now);

@@ -201,6 +201,7 @@ void Engine::State::wake_followers(ServiceState& s, Now now) {
 }
 
 void Engine::State::after_turn(ServiceIndex s, Effects& out, Now now) {
+    last_turns[s] = ++turns_taken;
     if (services[s].due) dues.insert({*services[s].due, s});
     note_state(users, services[s], context(s, now));
     databases.note(services[s], context(s, now));

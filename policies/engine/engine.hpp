@@ -138,6 +138,8 @@ class Engine {
     bool is_cut_off() const; ///< L25
 
     Report report(Now now) const;
+    /// The same, but it keeps the entries of `earlier` for the healthy services and targets that have not changed.
+    Report report(Now now, Report earlier) const;
     std::vector<Alarm> alarms(Now now) const; ///< those of report(), without the cost of the rest
     Explanation explain(ServiceIndex s, std::optional<IpAddress> client, Now now) const;
 

@@ -161,6 +161,7 @@ void Engine::State::bind_members(Now now, std::optional<Binding> prepared) {
     }
     bound->probes = std::vector<ProbeSpec>(); // each member has its own by now
     binding = std::move(bound);
+    adopted_at = turns_taken;
     told = std::move(tells);
     std::ranges::fill(slot_of, -1);
     for (std::size_t i = 0; i < members.size(); ++i) slot_of[members[i].id] = static_cast<std::int32_t>(i);
@@ -236,6 +237,7 @@ std::vector<ServiceState> Engine::State::adopt(BoundModel next, const Restored& 
     dues.clear();
     marked.clear();
     dirty.assign(services.size(), 0);
+    last_turns.assign(services.size(), 0);
     group_pauses.assign(model->groups.size(), Instant{});
     users = {};
     users.served.resize(model->datacenters.size());

@@ -143,7 +143,9 @@ std::vector<Alarm> Engine::all_alarms(Now now) const {
     }
     if (const auto window = hold_window(st.model->rules, now.wall))
         r.alarms.push_back(make_alarm(AlarmId::hold_window, window->text(), now.at(window->since)));
-    for (const ServiceState& s : st.services) add_service_alarms(r.alarms, s, st.context(s.index, now));
+    const RelevantOverrides relevant(st.overrides);
+    for (const ServiceState& s : st.services)
+        add_service_alarms(r.alarms, s, relevant.narrowed_for_alarms(st.context(s.index, now)));
     st.report_aliases(r);
     st.report_weights(r, now);
     report_members(st.members, r.alarms, st.started, now, [&](ServiceIndex s) { return st.context(s, now); });

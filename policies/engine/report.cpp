@@ -335,27 +335,32 @@ bool runs_failover(const ServiceState& s, const ServiceContext& c) {
     return !fence_is_overdue && (!s.frozen || w->while_frozen);
 }
 
-/// Spares the endpoints of a service the search through the overrides of all other services.
-class RelevantOverrides {
-  public:
-    explicit RelevantOverrides(std::span<const Override> all) {
-        for (const Override& o : all) {
-            if (o.scope.service.empty()) general_.push_back(o);
-            else named_.insert(o.scope.service);
-        }
-    }
+/// Whether the earlier entry of a service that has had no turn since is still right. Only that of a healthy
+/// service without a database, hooks, a group or loads depends on nothing but its state.
+bool is_at_rest(const ServiceReport& earlier, const ServiceContext& c) {
+    const Service& s = c.service;
+    if (s.stateful || !s.hooks.empty() || s.group || s.load || s.family || c.drill) return false;
+    return earlier.state == ServiceStatus::serving && earlier.incident.empty() && !earlier.running &&
+           std::ranges::all_of(earlier.endpoints, &EndpointReport::fit);
+}
 
-    /// A group, a database or the other address family may tie a service to the overrides of another.
-    ServiceContext narrowed(ServiceContext c) const {
-        const Service& s = c.service;
-        if (!s.group && !s.stateful && !s.family && !named_.contains(s.title())) c.overrides = general_;
-        return c;
-    }
+/// The same for a target. Its newest probe is no change.
+bool is_at_rest(const MemberReport& earlier, const MemberState& m) {
+    const auto is_healthy = [](Readiness verdict, Readiness requirements, const Observation& last) {
+        return verdict == Readiness::ready && requirements == Readiness::ready &&
+               last.outcome == Outcome::pass;
+    };
+    return !m.spec.stateful && earlier.last && earlier.since == m.health.since() &&
+           is_healthy(earlier.verdict, earlier.requirements, *earlier.last) &&
+           is_healthy(m.health.verdict(), m.health.requirements(), m.health.last);
+}
 
-  private:
-    std::vector<Override> general_;
-    std::unordered_set<std::string_view> named_;
-};
+void note_newest_probe(MemberReport& r, const MemberState& m) {
+    r.last = m.health.last;
+    r.passes = m.health.works.passes;
+    r.first_failed = m.health.first_failed.value_or(r.since);
+    r.votes.clear();
+}
 
 } // namespace
 
@@ -412,38 +417,57 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     return stake;
 }
 
-Report Engine::report(Now now) const {
+Report Engine::report(Now now) const { return report(now, {}); }
+
+Report Engine::report(Now now, Report earlier) const {
     const State& st = *state_;
     Report r{.at = now, .doubt = st.doubt.active, .overrides = st.overrides};
     for (Alarm& a : all_alarms(now)) (a.muted_by.empty() ? r.alarms : r.muted).push_back(std::move(a));
     if (st.drill) r.drill = st.drill->report;
     if (const auto home = st.model->node.datacenter) r.node_datacenter = st.model->datacenters[*home].name;
     r.clients.files = st.model->clients->files;
+    r.turns = st.turns_taken;
+    const bool continues = earlier.turns > st.adopted_at;
+    r.services = continues ? std::move(earlier.services) : std::vector<ServiceReport>(st.services.size());
+    r.members = continues ? std::move(earlier.members) : std::vector<MemberReport>(st.members.size());
+    std::unordered_set<std::string_view> alarmed;
+    for (const Alarm& a : r.alarms) alarmed.insert(a.service);
     std::vector<ServiceContext> contexts;
+    std::vector<ServiceIndex> changed;
     const RelevantOverrides relevant(st.overrides);
     contexts.reserve(st.services.size());
-    r.services.reserve(st.services.size());
-    r.members.reserve(st.members.size());
-    for (ServiceIndex s = 0; s < st.services.size(); ++s) {
-        contexts.push_back(st.context(s, now));
-        r.services.push_back(report_of(st.services[s], relevant.narrowed(contexts.back())));
+    for (const ServiceState& s : st.services) {
+        const ServiceContext& c = contexts.emplace_back(st.context(s.index, now));
+        ServiceReport& entry = r.services[s.index];
+        if (continues && st.last_turns[s.index] <= earlier.turns && is_at_rest(entry, c) &&
+            !alarmed.contains(entry.name))
+            continue;
+        entry = report_of(s, relevant.narrowed(c));
+        changed.push_back(s.index);
     }
     r.datacenters = datacenter_loads(*st.model, contexts, r.services);
     r.loads = load_reports(*st.model, contexts);
-    for (const MemberState& m : st.members) {
-        r.members.push_back(report_of(m, st.started));
-        r.members.back().cold = rests(m, [&](ServiceIndex s) { return contexts[s]; });
-        if (m.lag) r.members.back().lag = member_lag(m, contexts);
-        for (ServiceIndex s : m.services) r.members.back().services.push_back(r.services[s].name);
+    for (MemberSlot slot = 0; slot < st.members.size(); ++slot) {
+        const MemberState& m = st.members[slot];
+        MemberReport& entry = r.members[slot];
+        const auto has_changed = [&](ServiceIndex s) { return std::ranges::binary_search(changed, s); };
+        if (continues && is_at_rest(entry, m) && std::ranges::none_of(m.services, has_changed)) {
+            note_newest_probe(entry, m);
+            continue;
+        }
+        entry = report_of(m, st.started);
+        entry.cold = rests(m, [&](ServiceIndex s) { return contexts[s]; });
+        if (m.lag) entry.lag = member_lag(m, contexts);
+        for (ServiceIndex s : m.services) entry.services.push_back(r.services[s].name);
     }
     st.report_votes(r, now);
     st.report_switches(r, now);
-    for (const ServiceState& s : st.services)
-        r.services[s.index].switched_with = switched_with(r, s, contexts[s.index]);
+    for (const ServiceIndex s : changed)
+        r.services[s].switched_with = switched_with(r, st.services[s], contexts[s]);
     share_prospects(r, contexts, st.databases);
-    for (const ServiceState& s : st.services)
-        r.services[s.index].fails_over =
-            r.services[s.index].coming_failover || runs_failover(s, contexts[s.index]);
+    for (const ServiceIndex s : changed)
+        r.services[s].fails_over =
+            r.services[s].coming_failover || runs_failover(st.services[s], contexts[s]);
     return r;
 }
 

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include <unordered_set>
+
 namespace fairway::policies {
 
 /// Why it answers what it answers: while something is held, what holds it and what would end that.
@@ -25,5 +27,32 @@ template<class ContextOf> bool rests(const MemberState& m, ContextOf context_of)
 }
 
 void add_service_alarms(std::vector<Alarm>& out, const ServiceState& s, const ServiceContext& c);
+
+/// Spares the endpoints of a service the search through the overrides of all other services.
+class RelevantOverrides {
+  public:
+    explicit RelevantOverrides(std::span<const Override> all) {
+        for (const Override& o : all) {
+            if (o.scope.service.empty()) general_.push_back(o);
+            else named_.insert(o.scope.service);
+        }
+    }
+
+    /// A group, a database or the other address family may tie a service to the overrides of another.
+    ServiceContext narrowed(ServiceContext c) const {
+        const Service& s = c.service;
+        if (!s.group && !s.stateful && !s.family && !named_.contains(s.title())) c.overrides = general_;
+        return c;
+    }
+
+    /// The same for alarms. An offer to end an override that covers several services depends on all others.
+    ServiceContext narrowed_for_alarms(const ServiceContext& c) const {
+        return general_.empty() ? narrowed(c) : c;
+    }
+
+  private:
+    std::vector<Override> general_;
+    std::unordered_set<std::string_view> named_;
+};
 
 } // namespace fairway::policies

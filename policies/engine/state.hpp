@@ -100,6 +100,9 @@ struct Engine::State {
     Instant steering_due =
         Instant::max(); ///< the next step of a shift, or the expiry of an override that steers
     std::vector<char> dirty;                         ///< by service: is in `marked`
+    /// The count of all turns, and its values at the last turn of each service and at the last renumbering.
+    std::uint64_t turns_taken = 0, adopted_at = 0;
+    std::vector<std::uint64_t> last_turns;
     std::vector<ServiceIndex> marked;                ///< will take a turn
     std::set<std::pair<Instant, ServiceIndex>> dues; ///< ServiceState::due of all that have one
     std::vector<Instant> group_pauses;               ///< by group: until when results wait for its next turn

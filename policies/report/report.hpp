@@ -286,6 +286,7 @@ struct Report {
     std::vector<IgnoredObject> ignored{};
     std::vector<Alarm> muted{}; ///< These have `muted_by`. They are in no metric, event or alert.
     std::vector<std::string> awaited_clusters{}; ///< readiness waits for their first list
+    std::uint64_t turns = 0; ///< The engine had taken so many, which tells it what has changed since.
 };
 
 /// Why a client gets the answer it gets: every stage and every candidate, kept or dropped.
