@@ -49,6 +49,9 @@ class Packed {
         }
     }
     Stored unpacked() const;
+    bool operator==(const Packed& other) const {
+        return std::string_view(bytes_.data(), size_) == std::string_view(other.bytes_.data(), other.size_);
+    }
 
   private:
     enum class Tag : char { bracket, name, null, flag, integer, natural, real, text };

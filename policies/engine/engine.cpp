@@ -554,6 +554,7 @@ Instant Engine::next_due() const {
     return due;
 }
 
+StoredService Engine::record(ServiceIndex s, Now now) const { return stored(state_->services[s], *state_->model, now); }
 const Model& Engine::model() const { return *state_->model; }
 std::span<const Member> Engine::members() const { return *state_->told; }
 const AnswerPlan& Engine::plan(ServiceIndex s) const { return state_->services[s].plan; }

@@ -137,6 +137,7 @@ class Engine {
     std::set<Name> zones_in_abstention() const;
     bool is_cut_off() const; ///< L25
 
+    StoredService record(ServiceIndex s, Now now) const; ///< as it would be stored now
     Report report(Now now) const;
     /// The same, but it keeps the entries of `earlier` for the healthy services and targets that have not changed.
     Report report(Now now, Report earlier) const;

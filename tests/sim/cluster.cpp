@@ -121,6 +121,8 @@ struct ClusterStory::Node::Process {
                 right_callbacks()) {
         controller.emplace(loop, reports, store, right, outlets(), n.model, n.disk.restored(),
                            n.disk.incidents);
+        store.audit(controller->engine(),
+                    [this](const std::string& text) { story.problems_ += n.name + ": " + text + "\n"; });
         if (n.model->cluster) links.emplace(*this, n.model->cluster);
         hooks.begins = [this](const Service& service, const HookRequest& request) {
             if (story.invariants_) story.invariants_->hook_begins(story.views(), n.machine, service, request);

@@ -1,7 +1,9 @@
 #include "tests/sim/store.hpp"
 
 #include "daemon/json/serialize.hpp"
+#include "policies/engine/engine.hpp"
 
+#include <algorithm>
 #include <set>
 #include <stdexcept>
 
@@ -20,6 +22,29 @@ template<class T> T read(std::optional<T> (*from)(std::string_view), const std::
     auto record = from(text);
     if (!record) throw std::logic_error("a record cannot be read back: " + text);
     return std::move(*record);
+}
+
+/// The cost of a check grows with the services, and the larger scenarios are about that cost.
+constexpr std::size_t most_audited = 16;
+
+/// The paths of the fields that differ, such as " .answer.reason".
+std::string differences(const policies::Stored& a, const policies::Stored& b, const std::string& path) {
+    using policies::Stored;
+    // The progress of a hook is in the record for other nodes. A restart ends the hook.
+    if (policies::Packed(a) == policies::Packed(b) || path == ".running.progress_text") return {};
+    const auto *fields = std::get_if<Stored::Fields>(&a.value),
+               *others = std::get_if<Stored::Fields>(&b.value);
+    const auto *left = std::get_if<Stored::List>(&a.value), *right = std::get_if<Stored::List>(&b.value);
+    std::string found;
+    if (fields && others &&
+        std::ranges::equal(*fields, *others, {}, &Stored::Field::name, &Stored::Field::name)) {
+        for (const Stored::Field& field : *fields)
+            found += differences(field.value, *b.find(field.name), path + "." + field.name);
+    } else if (left && right && left->size() == right->size()) {
+        for (std::size_t i = 0; i < left->size(); ++i)
+            found += differences((*left)[i], (*right)[i], path + "[]");
+    } else found = " " + path;
+    return found;
 }
 
 } // namespace
@@ -55,7 +80,30 @@ policies::Restored Disk::restored() const {
     return all;
 }
 
+void SimStore::audit(const policies::Engine& engine, std::function<void(const std::string&)> problem) {
+    engine_ = &engine;
+    problem_ = std::move(problem);
+}
+
+void SimStore::check_records(const daemon::StateWrite& write) {
+    for (const auto& name : write.forgotten_services) written_.erase(name);
+    for (const auto& record : write.services)
+        if (Written& last = written_[record->service]; last.record != record) last = {record, loop_.now()};
+    if (!engine_ || engine_->model().services.size() > most_audited) return;
+    for (ServiceIndex s = 0; s < engine_->model().services.size(); ++s) {
+        const auto written = written_.find(engine_->model().services[s].title());
+        if (written == written_.end()) continue;
+        const policies::StoredService current = engine_->record(s, written->second.at);
+        if (current.packed == written->second.record->packed) continue;
+        const std::string changed = differences(written->second.record->fields(), current.fields(), "");
+        if (changed.empty()) continue;
+        problem_("the record of " + current.service + " has changed, and was not stored:" + changed);
+        written_.erase(written);
+    }
+}
+
 void SimStore::write(daemon::StateWrite write, Done done) {
+    check_records(write);
     waiting_.push_back({std::move(write), std::move(done)});
     if (!timer_) timer_ = loop_.after(disk_.latency, [this] { end_first(); });
 }

@@ -8,6 +8,10 @@
 #include <map>
 #include <utility>
 
+namespace fairway::policies {
+class Engine;
+}
+
 namespace fairway::sim {
 
 /// What is on disk. Belongs to the story.
@@ -41,14 +45,24 @@ class SimStore : public daemon::StateStore {
     SimStore(SimLoop& loop, Disk& disk) : loop_(loop), disk_(disk) {}
     void write(daemon::StateWrite write, Done done) override;
     bool has_unwritten() const { return !waiting_.empty(); }
+    /// From now on each write checks that no record of this engine has changed without being written.
+    void audit(const policies::Engine& engine, std::function<void(const std::string&)> problem);
 
   private:
     void end_first();
+    void check_records(const daemon::StateWrite& write);
 
     SimLoop& loop_;
     Disk& disk_;
     std::deque<std::pair<daemon::StateWrite, Done>> waiting_; ///< the first is under way
     Loop::HandlePtr timer_;
+    const policies::Engine* engine_ = nullptr;
+    std::function<void(const std::string&)> problem_;
+    struct Written {
+        std::shared_ptr<const policies::StoredService> record;
+        Now at; ///< The record has converted its times by these clocks, which drift apart.
+    };
+    std::map<std::string, Written> written_;
 };
 
 } // namespace fairway::sim

@@ -60,6 +60,7 @@ struct Story::Daemon {
         out.happened = [&story](const auto& what) { story.happened(what); };
         out.last_id = story.last_id_;
         controller.emplace(loop, reports, store, hooks, std::move(out), story.joined_, story.disk_.restored());
+        store.audit(controller->engine(), [&story](const std::string& text) { story.problem(text); });
     }
 
     SimLoop loop;
