@@ -19,7 +19,7 @@ incident-reports incidents install kafka kubernetes kubernetes-deployment latenc
 overrides pair patroni performance postgresql real-user-measurement receivers redis releases releasing reports rules runbook security stores
 traffic transfer troubleshooting ttl-and-thresholds upgrading volumes walkthrough
 """.split()
-# What the programs of these releases print. tests/integration/compat.py checks the anchors of alarms.md, to which alerts link.
+# What the programs of these releases print. tests/integration/compat/compat.py checks the anchors of alarms.md, to which alerts link.
 RELEASED_LINKS = ["pair.md#when-a-node-abstains", "runbook.md#fencing-an-unreachable-machine", "runbook.md#when-the-target-is-lost",
                   "transfer.md#when-a-zone-is-withheld"]
 
