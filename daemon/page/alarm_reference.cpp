@@ -7,11 +7,23 @@ namespace fairway::daemon::page {
 
 namespace {
 
+/// The daemon does not serve the manual, so a Markdown link becomes its text and the name of its page.
+std::string without_links(std::string text) {
+    for (std::size_t middle; (middle = text.find("](")) != std::string::npos;) {
+        const std::size_t begin = text.rfind('[', middle), end = text.find(')', middle);
+        if (begin == std::string::npos || end == std::string::npos) break;
+        text.insert(end, " in the manual");
+        text.replace(middle, 1, " ");
+        text.erase(begin, 1);
+    }
+    return text;
+}
+
 /// Escapes text from the alarm table, and renders its `code spans`.
 std::string with_code_spans(std::string_view text) {
     std::string html;
     bool open = false;
-    for (const char c : escape(text)) {
+    for (const char c : escape(without_links(std::string(text)))) {
         if (c == '`') html += (open = !open) ? "<code>" : "</code>";
         else html += c;
     }

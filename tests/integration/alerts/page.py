@@ -33,6 +33,12 @@ def _(world):
         check(any("aria-live" in a for _, a in page.elements), f"{path}: what changes is announced")
 
 
+@story("the reference of the alarms names the pages of the manual, and shows no Markdown")
+def _(world):
+    text = world.page("/docs/alarms.md").text
+    check("fence agent (fencing.md#fence-agents in the manual)" in text and "](" not in text, "a link of the alarm table")
+
+
 @story("nothing is loaded from elsewhere, no script or style stands in a page, and the policy says so")
 def _(world):
     for path in PAGES:
