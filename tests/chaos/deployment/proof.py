@@ -1,4 +1,4 @@
-"""The end of each guide with a fence: "Test the fence and the pager" in docs/postgresql.md."""
+"""The end of each guide with a fence: "Test the fence" and "Test the pager" in docs/drills.md."""
 
 import time
 from typing import TYPE_CHECKING

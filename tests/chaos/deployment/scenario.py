@@ -1,6 +1,7 @@
 """Installs a deployment, and then loses and restores each location. It runs in namespaces of its own (isolation.py).
 
-The operator does what the guides say: docs/postgresql.md from "Verify" to "When the primary fails", and docs/getting-started.md.
+The operator does what the guides say: docs/by-hand.md from "Verify and delegate", docs/drills.md, docs/walkthrough.md and
+docs/getting-started.md.
 """
 
 import contextlib

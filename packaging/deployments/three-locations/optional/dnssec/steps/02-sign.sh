@@ -5,5 +5,6 @@ sed -i '/^  gtm.example.com:$/a\
     dnssec:\
       key: gtm.example.com.key' /etc/fairway/fairway.yaml.new
 fairwayctl check-config --verify /etc/fairway/fairway.yaml.new
+cp -p /etc/fairway/fairway.yaml /etc/fairway/fairway.yaml.old
 mv /etc/fairway/fairway.yaml.new /etc/fairway/fairway.yaml
 fairwayctl reload

@@ -7,5 +7,6 @@ sed -i '/^      ns3: \[/a\
       secondaries: [203.0.113.70]\
       key: transfer.key' /etc/fairway/fairway.yaml.new
 fairwayctl check-config --verify /etc/fairway/fairway.yaml.new
+cp -p /etc/fairway/fairway.yaml /etc/fairway/fairway.yaml.old
 mv /etc/fairway/fairway.yaml.new /etc/fairway/fairway.yaml
 fairwayctl reload
