@@ -168,9 +168,12 @@ void keep_for_restart(Turn& t) {
 
 } // namespace
 
-bool same_but_ttl(AnswerPlan a, const AnswerPlan& b) {
-    a.ttl = b.ttl;
-    return a == b;
+bool same_but_ttl(const AnswerPlan& a, const AnswerPlan& b) {
+    // A turn asks this several times, and a copy of a latency plan takes dozens of allocations.
+    if (a.ttl == b.ttl || a.choices != b.choices) return a == b;
+    AnswerPlan other = a;
+    other.ttl = b.ttl;
+    return other == b;
 }
 
 void adopt_plan(Turn& t, AnswerPlan plan) {

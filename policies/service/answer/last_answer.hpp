@@ -16,7 +16,7 @@ struct LastAnswer {
     std::optional<AnswerPlan> kept; ///< A restart answers this plan until the checks have decided (L20).
 };
 
-bool same_but_ttl(AnswerPlan a, const AnswerPlan& b);
+bool same_but_ttl(const AnswerPlan& a, const AnswerPlan& b);
 
 /// The plan becomes the answer, unless this node abstains. A frozen service that has acted keeps the new one.
 void adopt_plan(Turn& t, AnswerPlan plan);
