@@ -320,9 +320,9 @@ class Walk {
         s_.last_hook->follows_unended =
             promotes && s_.promotion_begun && (!s_.hook_before || s_.hook_before->may_still_run());
         const bool first_fence = hook == Hook::Step::fence && !s_.fence.begun();
-        out_.changed |= first_fence || (promotes && !s_.promotion_begun);
+        out_.changed = true;
         if (first_fence) s_.fence.state = Fence::State::begun;
-        if (hook == Hook::Step::unfence && s_.fence.done()) out_.changed |= !std::exchange(s_.fence.voided, true);
+        s_.fence.voided |= hook == Hook::Step::unfence && s_.fence.done();
         s_.promotion_begun |= promotes;
         const std::string what = "the " + std::string(to_string(s_.step)) + " hook ";
         const bool locks = view_.needs_lock && hook != Hook::Step::preflight;
