@@ -19,6 +19,7 @@ struct Damping {
     bool suppressed = false;         ///< would return, and is not let
     bool brief = false;              ///< Each outage that counts was no longer than a restart.
 
+    bool operator==(const Damping&) const = default;
     Duration calm_needed() const { return brief ? 2min : calm_after; }
     /// The endpoint leaves the rotation. Outages before the last half hour no longer count.
     void note_departure(Instant now) { brief |= !returned || now - *returned >= flapping_within; }

@@ -223,8 +223,10 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     expect(!fit || !state.out_since || !decided, "a site that is fit does not count as out");
     if (!changed) return;
     const bool returns = (state.delays.damping.returned == t.c.now.mono || ends_uncounted_outage) && !forced;
+    const auto ramp_step = state.ramp.step;
     if (!fit) state.ramp.end();
     else if (returns && !state.delays.last_resort && !t.c.service.ramp.steps.empty() && !is_used_early_elsewhere(t.c, e, EarlyUse::last_resort)) state.ramp.begin(t.c.now.mono);
+    t.noted |= state.ramp.step != ramp_step;
     t.news |= fit && state.delays.last_resort; // it needs no excuse any more
     state.fit = fit;
     const auto before = std::exchange(state.before, std::nullopt);

@@ -157,7 +157,8 @@ void pull_brake(Turn& t) {
         } else if (!brake && state.brake.keeps && !state.fit && !state.brake.replaces_dead)
             t.because(e, t.datacenter(e) + " is now out of rotation: " + unfit_reason(t.s, t.c, e));
         expect(!brake || !t.s.endpoints[e].excluded, "the brake keeps no site that an operator took out");
-        t.s.endpoints[e].brake.keeps = brake;
+        t.noted |= state.brake.keeps != brake;
+        state.brake.keeps = brake;
     }
     if (auto due = brake_due(out, t.c.model.brake, t.c.now.mono)) t.due(*due);
 }

@@ -71,6 +71,7 @@ bool is_latched(const Turn& t, EndpointIndex e) {
 void review_outage(Turn& t, EndpointIndex e) {
     EndpointState& state = t.s.endpoints[e];
     Delays& delays = state.delays;
+    const std::pair before(delays.damping, delays.is_lone);
     if (state.work.verdict == Readiness::unready && !delays.failing_since) {
         const MemberState* m = culprit(t.c.bound[e], t.c.members);
         delays.failing_since = m ? m->health.first_failed.value_or(t.c.now.mono) : t.c.now.mono;
@@ -79,9 +80,13 @@ void review_outage(Turn& t, EndpointIndex e) {
         if (state.since == Instant{} && state.out_since) delays.failing_since = state.out_since;
     }
     review_lone_outage(t, e);
-    if (state.work.verdict != Readiness::ready || !delays.failing_since) return;
-    const Instant began = *std::exchange(delays.failing_since, std::nullopt);
-    if (!state.planned) delays.damping.note_outage(t.c.now.mono - began);
+    if (state.work.verdict == Readiness::ready && delays.failing_since) {
+        const Instant began = *std::exchange(delays.failing_since, std::nullopt);
+        if (!state.planned) delays.damping.note_outage(t.c.now.mono - began);
+    }
+    // Only the damping of a site that has returned is stored.
+    t.noted |=
+        (delays.damping.returned || state.ramp.step) && before != std::pair(delays.damping, delays.is_lone);
 }
 
 bool waits_only_for_damping(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {

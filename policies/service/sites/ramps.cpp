@@ -25,7 +25,10 @@ void climb(Turn& t, EndpointIndex e) {
         t.noted = true;
         return t.because(e, t.datacenter(e) + " gets its full share, as on another name server");
     }
-    if (unwell(t.c, e)) state.ramp.since = t.c.now.mono; // the guard: the step begins anew
+    if (unwell(t.c, e)) { // the guard: the step begins anew
+        state.ramp.since = t.c.now.mono;
+        t.noted = true;
+    }
     if (t.c.now.mono - state.ramp.since < ramp.hold) return t.due(state.ramp.since + ramp.hold);
     ++*state.ramp.step;
     state.ramp.since = t.c.now.mono;
