@@ -91,7 +91,7 @@ bool told(const Effects& out) {
 
 /// Forgets what held for this turn only, and has the service stored if something durable has changed.
 Effects close_turn(Turn& t) {
-    for (EndpointState& e : t.s.endpoints) e.delays.end_turn();
+    for (EndpointState& e : t.s.endpoints) t.noted |= e.delays.end_turn();
     t.s.fault_of_ours.reset();
     // The absence of a primary is judged only once the service is served, and no probe may bring a turn.
     if (t.has_opened() && t.c.service.follows_primary() && !t.s.claims.claimed) t.due(t.c.now.mono + 1ms);

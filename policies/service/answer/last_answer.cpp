@@ -156,7 +156,10 @@ void report_plan(Turn& t, const AnswerPlan& before) {
     // The answer from before the restart keeps its reason.
     const bool confirms = resumes && !t.news && !t.s.answer.reason.empty() &&
                           fingerprint(t.s.plan, t.c) == t.s.answer.fingerprint;
-    if (!confirms && (t.news || resumes || !same_but_ttl(before, t.s.plan))) t.s.answer.reason = cause.why;
+    if (!confirms && (t.news || resumes || !same_but_ttl(before, t.s.plan))) {
+        t.noted |= t.s.answer.reason != cause.why;
+        t.s.answer.reason = cause.why;
+    }
     if (resumes || before != t.s.plan) tell_plan(t, before, cause);
 }
 

@@ -142,7 +142,7 @@ void restate_reason(Turn& t) {
                                : t.s.outage.all_down   ? outage_text(t.s, t.c).text()
                                : t.s.followed          ? followed_reason(t)
                                                        : present_reason(t);
-    t.noted |= std::exchange(t.s.answer.reason, reason) != reason && t.s.frozen;
+    t.noted |= std::exchange(t.s.answer.reason, reason) != reason;
 }
 
 } // namespace fairway::policies

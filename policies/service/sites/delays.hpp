@@ -26,7 +26,8 @@ struct Delays {
         damping = {.brief = damping.brief};
         held_until.reset();
     }
-    void end_turn() { last_resort_told &= last_resort; }
+    /// Returns whether a use as a last resort has ended.
+    bool end_turn() { return !last_resort && std::exchange(last_resort_told, false); }
 };
 
 /// The latch of the service is there, or that of its group's leader, which it is about to follow.
