@@ -417,14 +417,15 @@ bool Engine::State::review_aliases(Effects& out, Now now) {
     }
     if (realiased.empty() || now.mono < rebound + rebind_pause(realiased, services)) return false;
     rebound = now.mono;
-    rebind(now);
+    rebind(out, now);
     out.aliases = out.members_changed = true;
     return true;
 }
 
 /// The same services, endpoints and checks; other addresses, and so other members.
-void Engine::State::rebind(Now now) {
-    model = with_addresses(configured, aliases);
+void Engine::State::rebind(Effects& out, Now now) {
+    const ModelPtr old = std::exchange(model, with_addresses(configured, aliases));
+    store_layouts(*old, out, now);
     bind_members(now);
     convene(now);
     regroup_databases(now);

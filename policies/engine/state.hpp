@@ -203,6 +203,7 @@ struct Engine::State {
     void mark(const Scope& scope);
     void mark_database(ServiceIndex s, Now now); ///< the service, and the others of its database
     void mark_all();
+    void store_layouts(const Model& old, Effects& out, Now now) const;
     void update(const ServiceState& s, Effects& out, Now now); ///< stores the service and schedules its turn
     void stir(const MemberState& m, Now now); ///< as mark(), but a large group may finish its pause first
     void set_due(ServiceIndex s, Instant due);
@@ -239,7 +240,7 @@ struct Engine::State {
     OperatorMessage trouble_text(const AliasKey& key, const AliasState& a) const;
     void report_aliases(Report& r) const;
     bool review_aliases(Effects& out, Now now); ///< true: `model` and members are others now
-    void rebind(Now now);
+    void rebind(Effects& out, Now now);
     Instant alias_due() const; ///< max: never
 
     // ---- silence (doubt.cpp)

@@ -52,6 +52,15 @@ Layout layout_of(const Model& model) {
     return layout;
 }
 
+bool keeps_layout(const Model& before, const Service& was, const Model& after, const Service& is) {
+    return std::ranges::equal(was.endpoints, is.endpoints, [&](const Endpoint& a, const Endpoint& b) {
+        if (before.datacenters[a.datacenter].name != after.datacenters[b.datacenter].name) return false;
+        if (a.object.has_value() != b.object.has_value() || a.alias != b.alias || a.cname != b.cname)
+            return false;
+        return a.object || a.alias || a.addresses == b.addresses;
+    });
+}
+
 Layout layout_of(const Model& model, const Service& service) {
     const std::string title = service.title();
     Layout layout;

@@ -22,6 +22,8 @@ struct DatacenterMarks {
 using Layout = std::vector<DatacenterMarks>;
 
 Layout layout_of(const Model& model);
+/// Whether a service has the same layout in two models. It is cheaper than making both.
+bool keeps_layout(const Model& before, const Service& was, const Model& after, const Service& is);
 Layout layout_of(const Model& model, const Service& service);
 /// Keeps the few lowest marks of each datacenter, which is enough to find it in a whole layout.
 Layout abridged(Layout layout);
