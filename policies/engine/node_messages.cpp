@@ -56,7 +56,7 @@ void Engine::State::take_message(NodeIndex from, const NodeMessage& message, Eff
     take_announcement(from, message);
     RecordSync records(*this, out, now);
     records.take(from, message.records, message.whole);
-    for (const SharedHold& hold : message.holds) take_hold(hold, now);
+    for (const SharedHold& hold : message.holds) take_hold(hold, out, now);
     take_switches(from, message, out, now);
     records.take_progress(message.records);
     std::ranges::sort(touched);

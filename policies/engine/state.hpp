@@ -306,7 +306,7 @@ struct Engine::State {
     void take_switches(NodeIndex from, const NodeMessage& message, Effects& out, Now now);
     void tell_switches(NodeMessage& all, Now now) const;
     void report_switches(Report& r, Now now) const;
-    void take_hold(const SharedHold& hold, Now now); ///< an endpoint flaps
+    void take_hold(const SharedHold& hold, Effects& out, Now now); ///< an endpoint flaps
     void tell_holds(NodeMessage& all, Now now) const;
 
     // ---- datacenters that have other names elsewhere (renamed.cpp)

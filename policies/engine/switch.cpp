@@ -90,7 +90,7 @@ void Engine::State::end_damping(ServiceIndex index, EndpointIndex e, Effects& ou
         if (!delays.is_damping()) return;
         delays.end_damping();
         if (votes) out.message.holds.push_back({its.service.title(), its.datacenter(there)});
-        mark(member);
+        update(services[member], out, now);
     });
 }
 

@@ -118,7 +118,7 @@ void Engine::State::tell_holds(NodeMessage& all, Now now) const {
 
 /// The longest time counts for all: a node that was cut off has not seen the endpoint fail (L23).
 /// No time at all means that the endpoint was a last resort there, which ends its damping (L10).
-void Engine::State::take_hold(const SharedHold& hold, Now now) {
+void Engine::State::take_hold(const SharedHold& hold, Effects& out, Now now) {
     const auto index = model->find_titled(hold.service);
     const auto e = index ? model->endpoint_in(model->services[*index], name_now(other_names, hold.datacenter))
                          : std::nullopt;
@@ -126,9 +126,11 @@ void Engine::State::take_hold(const SharedHold& hold, Now now) {
     // A simulated failure extends no hold. Each node sends its own again when the drill has ended.
     if (drilling() && drill->report.datacenter == name_now(other_names, hold.datacenter)) return;
     EndpointState& state = services[*index].endpoints[*e];
+    const Damping before = state.delays.damping;
     if (hold.left > Duration{}) state.delays.hold_until(now.mono + std::min(hold.left, calm_after));
     else state.delays.end_damping();
-    mark(*index);
+    if (state.delays.damping == before) mark(*index);
+    else update(services[*index], out, now);
 }
 
 void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Effects& out, Now now) {
