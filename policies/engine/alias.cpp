@@ -425,7 +425,7 @@ bool Engine::State::review_aliases(Effects& out, Now now) {
 /// The same services, endpoints and checks; other addresses, and so other members.
 void Engine::State::rebind(Effects& out, Now now) {
     const ModelPtr old = std::exchange(model, with_addresses(configured, aliases));
-    store_layouts(*old, out, now);
+    store_adapted(*old, out, now);
     bind_members(now);
     convene(now);
     regroup_databases(now);

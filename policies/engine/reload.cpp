@@ -208,16 +208,18 @@ void Engine::State::take_over(BoundModel next, bool reload, Effects& out, Now no
         if (drilling() && !old->find_service(s.name)) drill->spared.insert(s.name);
     review_doubt(out, now);
     out.append(settle(now));
-    store_layouts(*old, out, now);
+    store_adapted(*old, out, now);
     tell_reloaded(out, *old, old_sites, *model, services, reload, now);
 }
 
 /// A start recognizes a renamed datacenter by the layout in the records, so that has to be the current one.
-void Engine::State::store_layouts(const Model& old, Effects& out, Now now) const {
+/// A frozen plan also changes with the classes of the clients.
+void Engine::State::store_adapted(const Model& old, Effects& out, Now now) const {
     for (const ServiceState& s : services) {
         const Service& service = model->services[s.index];
         const auto before = old.find_titled(service.title());
-        if (before && !keeps_layout(old, old.services[*before], *model, service))
+        const bool is_reassigned = s.frozen && !old.clients.is(model->clients);
+        if (before && (is_reassigned || !keeps_layout(old, old.services[*before], *model, service)))
             out.services.push_back(stored(s, *model, now));
     }
 }

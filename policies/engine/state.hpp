@@ -203,7 +203,7 @@ struct Engine::State {
     void mark(const Scope& scope);
     void mark_database(ServiceIndex s, Now now); ///< the service, and the others of its database
     void mark_all();
-    void store_layouts(const Model& old, Effects& out, Now now) const;
+    void store_adapted(const Model& old, Effects& out, Now now) const;
     void update(const ServiceState& s, Effects& out, Now now); ///< stores the service and schedules its turn
     void stir(const MemberState& m, Now now); ///< as mark(), but a large group may finish its pause first
     void set_due(ServiceIndex s, Instant due);

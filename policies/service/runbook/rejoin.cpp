@@ -161,7 +161,10 @@ bool is_held_by_freeze(const Rejoin& rejoin, const ServiceState& s, const Servic
 
 void request_rejoin(Turn& t, EndpointIndex site) {
     Rejoin& rejoin = *t.s.rejoin;
-    if (const auto place = seat(t.s, t.c)) rejoin.to = t.datacenter(*place);
+    if (const auto place = seat(t.s, t.c); place && rejoin.to != t.datacenter(*place)) {
+        rejoin.to = t.datacenter(*place);
+        t.noted = true;
+    }
     const Switch left = switch_before(rejoin);
     if (foremost(blockers(GateStep::rejoin, left, {t.s, t.c, t.claims}))) return;
     t.s.rejoin_hook.running = true;
