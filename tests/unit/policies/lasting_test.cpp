@@ -37,7 +37,7 @@ ServiceState eventful(const Model& m) {
     s.latch.provisional = ProvisionalMove{2, 1, true};
     s.history.ends = {
         {.id = "shop/1/west", .to = "west", .done = true, .trail = {"a step"}, .node = "ns2", .serial = 4}};
-    s.running = Switch{
+    s.running.begin(Switch{
         .id = "shop/3/west",
         .cause = SwitchCause::requested_move,
         .step = SwitchStep::promote,
@@ -66,7 +66,7 @@ ServiceState eventful(const Model& m) {
         .instance = "1f",
         .progress = 2,
         .trail = {"a step"},
-        .last_hook = HookRun{SwitchStep::fence, now.wall - 55s, HookRun::Result::lost}};
+        .last_hook = HookRun{SwitchStep::fence, now.wall - 55s, HookRun::Result::lost}});
     s.rejoin = Rejoin{"shop/2/east", "west", "east", now.wall - 2h, "exit status 2", true};
     s.lost_writes = LostWrites{3, "/saved", "east", now.wall - 1h};
     s.failed_promotion = FailedPromotion{"shop:e1:west",  now.wall - 5min, 0, 1, "exit status 1",
