@@ -144,7 +144,7 @@ class SwitchModel::Run {
 
     void restart() {
         ServiceState service;
-        service.running = state_.running;
+        service.running.advance(state_.running, false);
         const std::optional<Switch> read = switch_in(stored_switch(service, model_).fields());
         if (!read || key_of(*read) != key_of(s())) return violate("the stored switch differs");
         state_.running = read;
