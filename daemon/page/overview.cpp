@@ -50,6 +50,23 @@ std::string frame(const Facts& f, std::string_view title, const std::string& mai
         {std::string(title), f.node, f.report.at.wall, f.report.generation, f.stale, mood_of(f.report), tab}, main);
 }
 
+namespace {
+
+/// The command needs --while-frozen only if a freeze may hold a service in the scope of the override.
+std::string ending_of(const Override& o, const Report& report) {
+    const auto may_be_held = [&](const ServiceReport& s) {
+        using enum ServiceStatus;
+        if (s.state != frozen && s.state != undecided && s.state != not_judged) return false;
+        if (!o.scope.service.empty() && s.group.empty() && !means(o.scope.service, s.name)) return false;
+        return o.scope.datacenter.empty() ||
+               std::ranges::count(s.endpoints, o.scope.datacenter, &EndpointReport::datacenter) > 0;
+    };
+    const bool may_meet_freeze = std::ranges::any_of(report.services, may_be_held);
+    return end_command(o, may_meet_freeze ? std::span(report.overrides) : std::span<const Override>());
+}
+
+} // namespace
+
 std::string overrides(const Facts& f) {
     Table t{"Overrides", {"Override", "Scope", "Operator", "Expires", "Reason", "To end it"}, {}};
     constexpr std::size_t most = 20;
@@ -60,7 +77,7 @@ std::string overrides(const Facts& f) {
                           escape(o.scope.to_string()), escape(o.operator_name),
                           o.open_ended ? "never" : until(o.expires, f.report.at.wall),
                           "<span class=\"why\">" + escape(o.reason) + "</span>",
-                          command(end_command(o, all))});
+                          command(ending_of(o, f.report))});
     if (all.empty()) return "<div id=\"overrides\" data-live></div>";
     return section("overrides", "Overrides",
                    t.to_string("") + note_of_more(all.size(), most, "fairwayctl status --wide"));
