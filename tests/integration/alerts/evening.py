@@ -139,7 +139,7 @@ def _(world: World) -> None:
     html = world.fairway.get("/")
     visible = Page(re.sub(r"<details.*?</details>", "", html, flags=re.DOTALL)).text.partition("Recent events")[2]
     equal(visible.count("switch completed"), 1, visible)
-    check("checks fail in east" in visible and "hook is configured" not in visible, visible)
+    check("All checks in east have been failing" in visible and "hook is configured" not in visible, visible)
     check("hook is configured" in html, "the entry has the steps")
     check(f"fence {SHOP} in east" in Page(html).text, "the site that was fenced")
 
