@@ -54,6 +54,9 @@ class World:
         self.answers = recorded("answers")
         self.programs = recorded("programs")
         self.state = recorded("state")
+        if RELEASE.name == "6220e0f":
+            # A corrected result (docs/upgrading.md): it kept clients on a switched-off primary until the cold standby had started.
+            self.state["active"][VOLUME], self.state["answers"][VOLUME] = "west", [WEST]
         self.heard: list[Json] = []  # all JSON that came back
         self.events: dict[str, list[Json]] = {}
         self.metrics = ""  # of two moments: a series may come with a switch and go with it
