@@ -19,9 +19,10 @@ CACHE = ROOT / ".cache" / "releases"
 PROGRAMS = ("daemon/fairwayd", "daemon/ctl/fairwayctl")
 RELEASE = "f05b147"
 UNLINKED = "822f8e9"  # version 0.3.0, the last without `cluster.pair`
-PREVIOUS = "6220e0f"  # version 0.4.0
-HOOKS = {RELEASE: "packaging/examples/runbook", UNLINKED: "packaging/runbooks", PREVIOUS: "packaging/runbooks"}
-UNITY_SIZE = {RELEASE: 8, UNLINKED: 16, PREVIOUS: 16}
+PAIRED = "6220e0f"    # version 0.4.0, the first with it
+PREVIOUS = "91f03ac"  # version 0.5.0
+HOOKS = {RELEASE: "packaging/examples/runbook", **dict.fromkeys((UNLINKED, PAIRED, PREVIOUS), "packaging/runbooks")}
+UNITY_SIZE = {RELEASE: 8, UNLINKED: 16, PAIRED: 16, PREVIOUS: 16}
 
 
 @dataclass

@@ -14,7 +14,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[0] = str(ROOT / "tests")
 from chaos.campaign import run_campaign  # noqa: E402
-from chaos.release import PREVIOUS, RELEASE, Release, obtain  # noqa: E402
+from chaos.release import PAIRED, PREVIOUS, RELEASE, Release, obtain  # noqa: E402
 from chaos.schedule import ClusterSetup, Event, Schedule, Setup  # noqa: E402
 from lab import Failure, check, equal, story, tell  # noqa: E402
 
@@ -51,7 +51,7 @@ def upgrade(release: Release, first: tuple[str, ...], last: tuple[str, ...]) -> 
 
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-parser.add_argument("release", nargs="?", choices=(RELEASE, PREVIOUS), default=RELEASE, help="the commit with which the nodes begin")
+parser.add_argument("release", nargs="?", choices=(RELEASE, PAIRED, PREVIOUS), default=RELEASE, help="the commit with which the nodes begin")
 parser.add_argument("--pair", action="store_true", help="a pair instead of three nodes")
 parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("FAIRWAY_BUILD", ROOT / "build"), help="where the new fairwayd and fairwayctl are")
 parser.add_argument("--old", type=pathlib.Path, help="where those of the release are; by default they are built from git")

@@ -300,9 +300,9 @@ def _(world: World) -> None:
     equal(world.template()["spec"]["containers"][0]["image"], "registry.example.com/fairway:VERSION", "the image")
 
 
-@story("releases of 0.2.0 and 0.4.0 are upgraded with their values")
+@story("releases of 0.2.0, 0.4.0 and 0.5.0 are upgraded with their values")
 def _(world: World) -> None:
-    for commit in ("056eac3", "6220e0f"):
+    for commit in ("056eac3", "6220e0f", "91f03ac"):
         old = f"old-{commit}"
         (world.work / old).mkdir()
         world.shell(f"git -C {ROOT} archive {commit} {CHART} packaging/prometheus | tar -x -C {old}")

@@ -66,7 +66,7 @@ class World:
         copy_configuration(RELEASE, self.home)
         (self.home / "bad.yaml").write_text("nonsense: true\n")
         self.sites = Sites(self.home)
-        if "cold" in self.state:
+        if "cold" in self.state or "alarms" in self.state:
             self.standbys = Standbys(self.home)
         refuse_names()
         copy_state(RELEASE, self.home, self.state["written_ms"])
@@ -180,6 +180,8 @@ def lost_state(world: World) -> typing.Iterator[str]:
         yield from different(f"preflights of {name}", preflights, [{key: p.get(key) for key in preflights[0]} for p in services[name]["preflights"]])
     for name, ready in was.get("failover_ready", {}).items():
         yield from different(f"{name}: `automatic_failover.ready`", ready, services[name]["automatic_failover"]["ready"])
+    raised = [[alarm["id"], alarm["service"]] for alarm in status["alarms"]]
+    yield from (f"alarm {alarm[0]} of {alarm[1]} is gone" for alarm in was.get("alarms", []) if alarm not in raised)
     if "hook_output" in was:
         if was["hook_output"] not in json.dumps(status):
             yield "the stored output of a hook is gone from the status"
@@ -259,6 +261,14 @@ def _(world: World) -> None:
     if "latency_map" in world.state:
         shutil.copy(RELEASE / "config" / "map.csv", world.home)
     world.ask_all(world.answers["questions"])
+
+
+if "failed_promotion" in recorded("answers"):
+    @story("the stored failure of a promotion ends by an operator's command, and no hook runs again")
+    def _(world: World) -> None:
+        world.ask_all(world.answers["failed_promotion"])
+        wait_until("its alarm has ended", lambda: "promote_failed" not in world.fairway.alarms(), 10)
+        equal([file.stem for file in world.home.glob("lost-*.input")], [], "hooks that ran a second time")
 
 
 if "cold" in recorded("state"):

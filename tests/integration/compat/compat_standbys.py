@@ -15,6 +15,8 @@ class Standbys:
     From 6220e0f (0.4.0) on, `halted` and `lost` have failed over to west, and east has rejoined only `lost`. The database of `locked` in
     east was down, and refuses the login as it did before that.
 
+    In 91f03ac (0.5.0), `lost` has been promoted in west by a hook that then failed.
+
     The roles are in files, which config/standby.sh changes.
     """
 
