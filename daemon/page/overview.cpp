@@ -22,6 +22,8 @@ Mood mood_of(const ServiceReport& s) {
 
 Mood mood_of(const EndpointReport& e) {
     if (e.excluded) return Mood::idle;
+    const bool fails = (e.application == Readiness::unready && !e.cold) || e.stateful == Readiness::unready;
+    if (!e.ordered.empty() && fails) return Mood::bad; // It is eligible only because it is forced up.
     if (e.braked || e.suppressed || (e.fit && e.degraded)) return Mood::warn;
     if (e.fit) return Mood::good;
     return endpoint_state(e) == "undecided" ? Mood::idle : Mood::bad;

@@ -17,8 +17,6 @@ SiteState checked_health(const EndpointReport& e) {
     if (e.cold && e.fit && !e.in_plan) return {Mood::idle, "cold standby"};
     if (any_tier(Readiness::unready)) return {Mood::bad, "unhealthy"};
     if (any_tier(Readiness::undecided)) return {Mood::idle, "no verdict yet"};
-    // The override replaces the verdict of the checks, which may be failing.
-    if (!e.ordered.empty() && !e.excluded) return {Mood::warn, "forced up"};
     if (e.suppressed) return {Mood::warn, "flapping"};
     return e.degraded ? SiteState{Mood::warn, "degraded"} : SiteState{Mood::good, "healthy"};
 }
@@ -44,6 +42,7 @@ std::string endpoint_cell(const ServiceReport& s, const std::string& datacenter)
     std::string html = state(health.mood, health.words);
     if (e->in_plan) html += " <b>" + percents(e->share) + "</b>";
     else if (e->excluded || (!e->fit && health.mood == Mood::good)) html += detail_line("out of rotation");
+    if (!e->ordered.empty() && !e->excluded) html += detail_line("forced up");
     html += detail_line(role_and_lag(s, *e));
     if (e->use && health.mood != Mood::bad) html += detail_line("load " + percents(*e->use));
     return R"(<td role="cell" data-label=")" + escape(datacenter) + "\"><div" +

@@ -45,7 +45,9 @@ void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
     const MemberState* m = cold ? copy_culprit(t.c, e) : culprit(t.c.bound[e], t.c.members);
     const bool asked_out = now.excluded || now.share == 0;
     std::string why = t.datacenter(e);
-    if (now.fit) why += cold && t.s.followed ? " is a cold standby" : " is healthy";
+    const bool is_forced = is_forced_up(t.c, e) && now.observed.readiness == Readiness::unready;
+    if (now.fit && is_forced) why += " is forced up";
+    else if (now.fit) why += cold && t.s.followed ? " is a cold standby" : " is healthy";
     else if (asked_out) why += " is out of rotation: ";
     else why += now.readiness == Readiness::undecided ? " has no verdict: " : " is unhealthy: ";
     if (!now.fit) why += unfit_reason(t.s, t.c, e);

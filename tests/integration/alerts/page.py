@@ -132,7 +132,9 @@ def _(world: World) -> None:
     check("Load" not in world.page("/").text, "no load is configured")
     scope = ("--datacenter", "east", "--service", SERVICES["www"])
     world.fairway.ctl("force", "up", *scope, "--reason", "its checks fail")
-    wait_until("a forced endpoint is not called healthy", lambda: "www | ▲forced up" in " ".join(rows("operator")), 10, every=0.2)
+    wait_until("a forced endpoint is not called healthy",
+               lambda: re.search(r"www \| ✕unhealthy \d+ % forced up", " ".join(rows("operator"))), 10, every=0.2)
+    check("reason=\"east is forced up." in world.fairway.log(), "the log gives the override as the reason for the return")
     world.fairway.ctl("force", "off", *scope)
     world.sites["east"].start()
     world.fairway.ctl("undrain", "--datacenter", "eu", "--service", SERVICES["www"])
