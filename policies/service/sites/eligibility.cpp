@@ -1,5 +1,6 @@
 #include "policies/service/sites/eligibility.hpp"
 
+#include "config/sentence.hpp"
 #include "policies/health/dispute.hpp"
 #include "policies/service/overrides/rulings.hpp"
 #include "policies/service/overrides/steering.hpp"
