@@ -102,7 +102,7 @@ INCLUDE = re.compile(r'\s*#\s*include\s+(?:"([^"]+)"|<([^>]+)>)')
 COMMENT_OR_STRING = re.compile(r'"(?:\\.|[^"\\\n])*"|//.*')
 DECLARATION = re.compile(r"^(?!using|static_assert)\w[\w:<>, *&]*[ &*](\w+)\(", re.M)  # A function begins in the first column.
 MEMBER = re.compile(r"(?:^    (?!return)\w[\w:<>]* |^\w.*::)(\w+)\(", re.M)
-CALL = re.compile(r"(?<![\w.>:])(\w+)\(")
+CALL = re.compile(r"(?<![\w.>:])(?:policies::)?(\w+)\(")
 
 
 def folder_of(path):
@@ -116,7 +116,7 @@ def library_of(header):
 def tree_breach(path, header):
     """Why `path` may not include `header` of the tree, or None."""
     folder = folder_of(path)
-    if folder_of(header) is None:
+    if folder_of(header) is None or ".." in header:
         return f'"{header}" is no header of the tree by its path from the root'
     if header.startswith("daemon/http/") and not path.startswith(HTTP_USERS):
         return f"only {', '.join(HTTP_USERS)} may include {header}"
@@ -126,6 +126,8 @@ def tree_breach(path, header):
         inside = allowed.endswith("/*") and header.rpartition("/")[0] == allowed[:-2]
         if header == allowed or inside or allowed.endswith("/") and header.startswith(allowed):
             return None
+    if folder in LAYERS and folder_of(header) in LAYERS:
+        return f"{header} is in a higher layer"
     return f"{folder} may include {', '.join(TREE[folder]) or 'nothing of the tree'} besides itself, not {header}"
 
 
@@ -154,10 +156,14 @@ def upward_calls(texts):
     rank = {folder: n for n, folder in enumerate([*LAYERS, "policies/service/"])}
     code = {path: COMMENT_OR_STRING.sub("", text) for path, text in texts.items() if folder_of(path) in rank}
     lowest = {}
+    # A stage that a header of the state declares belongs to the layer that defines it.
+    stages = {name: (rank[folder_of(path)], path) for path in code if folder_of(path) in LAYERS
+              for name in DECLARATION.findall(code[path]) if name.startswith("judge_")}
     for path in (path for path in code if path.endswith(".hpp")):
         for name in DECLARATION.findall(code[path]):
-            lowest[name] = min(lowest.get(name, (len(rank), "")), (-1 if path in STATE else rank[folder_of(path)], path))
-    for path in (path for path in code if path.endswith(".cpp")):
+            home = stages.get(name, (-1, path)) if path in STATE else (rank[folder_of(path)], path)
+            lowest[name] = min(lowest.get(name, home), home)
+    for path in code:
         own = set(DECLARATION.findall(code[path]) + MEMBER.findall(code[path]))
         for number, line in enumerate(code[path].splitlines(), 1):
             for name in set(CALL.findall(line)) & lowest.keys() - own:
