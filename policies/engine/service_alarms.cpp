@@ -145,8 +145,8 @@ class Alarms {
 
     void primary() {
         if (s_.absence.no_primary || s_.absence.critical) {
-            Alarm& a = add(AlarmId::no_primary, reason_text(s_, c_),
-                           s_.absence.unclaimed_since.value_or(s_.answer.since));
+            const Instant since = s_.absence.unclaimed_since.value_or(s_.answer.since);
+            Alarm& a = add(AlarmId::no_primary, with_ended_failover(reason_text(s_, c_), since), since);
             if (s_.absence.critical && !is_minority_view(s_, c_)) a.severity = Severity::critical;
         }
         if (const auto since = s_.pair.abstains_since; since && c_.now.mono - *since >= abstention_may_pass)
@@ -165,9 +165,21 @@ class Alarms {
                 unreadable_since(c_, s_.followed->endpoint).value_or(c_.now.mono), dc(s_.followed->endpoint));
         if (const auto rival = rival_of_unprobed(s_, c_))
             add(AlarmId::database_unreadable, rival->message, rival->since, dc(s_.followed->endpoint));
-        if (s_.site_faults.partial_failure)
-            add(AlarmId::partial_failure, partial_failure_text(s_, c_, s_.followed->endpoint),
-                *s_.site_faults.partial_failure, dc(s_.followed->endpoint));
+        if (const auto since = s_.site_faults.partial_failure)
+            add(AlarmId::partial_failure,
+                with_ended_failover(partial_failure_text(s_, c_, s_.followed->endpoint), *since), *since,
+                dc(s_.followed->endpoint));
+    }
+
+    /// The alarm of a switch ends with it. If its fence has run and the outage lasts, the outage tells the
+    /// rest.
+    std::string with_ended_failover(std::string outage, Instant since) const {
+        const auto& end = s_.history.last;
+        if (s_.running || !end || end->done || end->of_rejoin || !end->fence_begun) return outage;
+        if (end->undone || c_.now.at(end->at) < since) return outage;
+        outage = as_sentence(outage);
+        add_sentence(outage, "the last switch ended after its fence had begun: " + end->reason);
+        return outage;
     }
 
     void runbook() {

@@ -85,6 +85,8 @@ class Walk {
             return give_up("the cause of the switch is resolved. It was: " + s_.reason);
         if (view_.target_failed && s_.step < SwitchStep::await_role && !rolls_back) {
             std::string why = s_.to + " can no longer take over";
+            if (!s_.no_loss() && s_.fence.failed())
+                return end(Change::switch_obsolete, why + ", and the fence of " + s_.from + " had failed");
             if (!s_.no_loss()) return end(Change::switch_obsolete, std::move(why));
             // The old primary has every write, and is down only by this switch. If that ended, a failover
             // could lose them.

@@ -270,6 +270,20 @@ TEST_CASE("L19: a request for approval ends with its cause during a freeze") {
     CHECK_FALSE(has_open_page(s));
 }
 
+TEST_CASE("L19: a failed fence is still reported when a drain of the target has ended the failover") {
+    ThreeLocations s;
+    s.runbook().shipped_fence.reset();
+    s.runbook().programs[Hook::Step::fence].failure = "exit status 1: Permission denied";
+    s.target(web_east, saying::refused());
+    s.run_until_hooks("fence east");
+    s.pager.runs(30s);
+    set_override(s, OverrideKind::drain, "west");
+    s.pager.runs(1min);
+    REQUIRE_FALSE(shop_report(s).running);
+    for (const std::string node : {"ns1", "ns2", "ns3"})
+        CHECK(mentions(s.alarm(node, "partial_failure"), "the fence of east had failed"));
+}
+
 TEST_CASE("L19: the rollback of a failed fence waits for the end of a freeze") {
     ThreeLocations s;
     s.runbook().shipped_fence.reset();
