@@ -197,7 +197,7 @@ if LONG:
                 break
         wait_until("it is kept out", kept_out, 30)
         world.settled("the headline tells it", rf"No clients are failing\. Checks in eu have been flapping since {SINCE}\. "
-                      r"It returns to rotation after 10 minutes without a failure\.")
+                      r"It returns to rotation after at most 10 minutes without a failure\.")
         page, _ = world.look("6-unsteady", "warn")
         check(" services failed over" in page.headline, page.headline)
         equal([i["id"] for i in world.fairway.status()["incidents"] if i["severity"] != "info"], ["unsteady-eu"], "incidents")
