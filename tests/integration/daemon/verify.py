@@ -187,7 +187,9 @@ def _(w: World) -> None:
     equal((places(push["unverified"]), push["probed"]), ({(WWW, "east"), (WWW, "west")}, 0), "a push check")
     hooks = "\n    standby: cold\n    failover: approval\n    hooks: {fence: {exec: [/bin/false]}, promote: {exec: [/bin/false]}}"
     cold = ("stateful: db", "stateful: db" + hooks)
-    equal(places(w.verify(0, cold, w.wrong_address(w.west))["unverified"]), {(SHOP, "west")}, "a cold standby")
+    unverified = w.verify(0, cold, w.wrong_address(w.west))["unverified"]
+    equal(places(unverified), {(SHOP, "west"), ("", "")}, "a cold standby")
+    equal([finding["target"] for finding in unverified if not finding["service"]], ["hooks"], "its new hooks")
     w.verify(1, cold, w.wrong_address(w.east))
     w.fairway.ctl("drain", "--service", SHOP, "--datacenter", "west", "--reason", "test")
     equal(places(w.verify(0, w.wrong_address(w.west))["unverified"]), {(SHOP, "west")}, "a drained endpoint")
