@@ -21,6 +21,7 @@ RELEASE = RELEASES / sys.argv[1]
 STORED = json.loads((RELEASE / "cluster" / "etcd.json").read_text())
 RECORDED = json.loads((RELEASE / "recorded" / "cluster.json").read_text())
 ETCD = f"http://{OTHER}:2379"
+HAS_EXTERNAL_DNS = any("/external-dns/" in key for key in STORED["records"])
 LATCHED = "latched.gtm.example.com"
 
 
@@ -55,7 +56,9 @@ class World:
 
 @story("the overrides, the failover, the followed primary and the records of ExternalDNS are in force on both nodes", stop=True)
 def _(world: World) -> None:
-    expected = {WWW: {EAST}, LATCHED: {WEST}, SHOP: {WEST}, "published.gtm.example.com": {EAST}, "all.gtm.example.com": {EAST, WEST}}
+    expected = {WWW: {EAST}, LATCHED: {WEST}, SHOP: {WEST}, "all.gtm.example.com": {EAST, WEST}}
+    if HAS_EXTERNAL_DNS:
+        expected["published.gtm.example.com"] = {EAST}
     for node in world.nodes:
         for name, addresses in expected.items():
             wait_until(f"{node.name} answers {addresses} for {name}", lambda: {a for _ in range(40) for a in node.addresses(name)} == addresses, 20)
@@ -63,7 +66,8 @@ def _(world: World) -> None:
         for name, shares in RECORDED["shares"].items():
             wait_until(f"{node.name} has the shares {shares} for {name}", lambda: shares_of(node, name) == shares, 20)
         equal(node.service(SHOP)["followed"], {"datacenter": "west", "system": "s1", "epoch": 4}, f"primary of {node.name}")
-    equal(external_dns_records(world.home), json.loads((RELEASE / "recorded" / "state.json").read_text())["external_dns"], "records of ExternalDNS")
+    if HAS_EXTERNAL_DNS:
+        equal(external_dns_records(world.home), json.loads((RELEASE / "recorded" / "state.json").read_text())["external_dns"], "records of ExternalDNS")
 
 
 if "lost_writes" in RECORDED:
