@@ -86,8 +86,10 @@ void RecordSync::take_agreed_place(ServiceState& s, const SharedLatch& latch) {
     if (latch.moves < moves || (tie && wins_tie)) {
         if (!place || (tie && moves > 0)) return;
         // A place without a move is not told by itself. Once it has won a tie, it counts as the first move.
+        const bool was_unmoved = moves == 0;
         moves = std::max<std::uint64_t>(moves, 1);
         s.latch.moves = std::max(s.latch.moves, moves + (s.latch.provisional ? 1 : 0));
+        if (was_unmoved) engine_.update(s, out_, now_);
         outgoing_.latches.push_back(shared_latch_of(s, model_));
         return;
     }
