@@ -120,7 +120,7 @@ class Alarms {
             outage = s_.plan.kind == AnswerPlan::Kind::servfail ? "The frozen answer is an error (SERVFAIL)."
                                                                 : "The frozen answer is that of on_all_down.";
         else if (s_.followed && s_.start.served() && !switch_passes_freeze(s_, c_) &&
-                 primary_has_left(s_, c_, s_.followed->endpoint))
+                 primary_has_left(s_, c_, s_.followed->endpoint) && !answers_only_primaries(s_, c_))
             outage =
                 "The primary has left " + dc(s_.followed->endpoint) + ", and traffic does not follow it.";
         std::string text = deed(f, "it", c_.now.wall);

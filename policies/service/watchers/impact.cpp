@@ -106,6 +106,14 @@ bool primary_has_left(const ServiceState& s, const ServiceContext& c, EndpointIn
     return s.claims.claimed && !c.drill && claims_of(s, c)[e].ended();
 }
 
+bool answers_only_primaries(const ServiceState& s, const ServiceContext& c) {
+    const auto claims = claims_of(s, c);
+    const auto has_primary = [&](const Choice& k) {
+        return k.endpoint != no_endpoint && claims[k.endpoint].fresh;
+    };
+    return !s.plan.choices.empty() && std::ranges::all_of(s.plan.choices, has_primary);
+}
+
 bool answer_is_error(const ServiceState& s, const ServiceContext& c) {
     if (!s.start.served() || s.plan.undecided || !has_family(c.service)) return false;
     if (s.plan.kind == AnswerPlan::Kind::nodata) return c.service.on_all_down.mode == OnAllDown::Mode::nodata;

@@ -20,6 +20,8 @@ std::optional<ClientFailure> failure_for_clients(const ServiceState& s, const Se
 bool fails_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 /// The followed database has lost its role, and another one has it.
 bool primary_has_left(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+/// Each site of the answer has a database that claims the role, whether or not it is followed.
+bool answers_only_primaries(const ServiceState& s, const ServiceContext& c);
 /// DNS answers with an error or with the page of `on_all_down`, in place of any site.
 bool answer_is_error(const ServiceState& s, const ServiceContext& c);
 

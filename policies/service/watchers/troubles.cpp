@@ -157,7 +157,11 @@ std::optional<std::vector<EndpointIndex>> stranded_branch(const ServiceState& s,
             if (!state.excluded && (usable_here(state) || may_pass)) return;
             own.push_back(e);
         }
-        if (!found && !own.empty()) found = std::move(own);
+        // A site that only its group or a delay keeps out serves the clients that have no other.
+        const auto works = [&](EndpointIndex e) {
+            return s.endpoints[e].observed.readiness == Readiness::ready && !s.endpoints[e].excluded;
+        };
+        if (!found && !std::ranges::all_of(own, works)) found = std::move(own);
     });
     return found;
 }
