@@ -43,6 +43,13 @@ bool is_named_as_unhealthy(const Subject& s, const policies::Report& report, std
     return std::ranges::any_of(report.alarms, names_it) || std::ranges::any_of(report.muted, names_it);
 }
 
+bool goes_with_primary(const Subject& s) {
+    const auto leads = [&](const Service& other) {
+        return other.follows_primary() && s.service.group && other.group == s.service.group;
+    };
+    return s.drawn.follows || std::ranges::any_of(s.engine.model().services, leads);
+}
+
 policies::ClientView view_of(const Subject& s) {
     return s.engine.client_view(*s.engine.model().find_titled(s.title()), s.stage.story.clock(s.server.name));
 }
@@ -53,8 +60,8 @@ bool clients_truly_fail(const Subject& s) {
     for (std::size_t site = 0; site < s.stage.setup.sites; ++site)
         if (s.served.chosen[site] > 0 && s.truth(site).dead.holds && s.drawn.places[site].checked)
             return true;
-    // Resolvers skip a node of a pair that abstains.
-    return s.served.servfail > 0.999 && !(s.stage.setup.pair && s.drawn.follows);
+    // Resolvers skip a node of a pair that abstains, which it does for a whole group.
+    return s.served.servfail > 0.999 && !(s.stage.setup.pair && goes_with_primary(s));
 }
 
 bool is_settled(const Subject& s) {
