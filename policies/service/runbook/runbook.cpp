@@ -80,7 +80,8 @@ class Walk {
         const bool arrived = view_.service.follows_primary() && view_.role_arrived;
         const bool rolls_back = s_.rollback.has_value();
         if (view_.role_elsewhere) return end(Change::switch_obsolete, "the primary database is at another site");
-        const bool needs_reason = !s_.fence.begun() || (view_.repeats_fence && !arrived);
+        const bool survived_fence = s_.fence.failed() && s_.waits() && !s_.promotion_begun && view_.source_serves;
+        const bool needs_reason = !s_.fence.begun() || survived_fence || (view_.repeats_fence && !arrived);
         if (!view_.cause_holds && needs_reason && s_.step <= SwitchStep::promote && !rolls_back)
             return give_up("the cause of the switch is resolved. It was: " + s_.reason);
         if (view_.target_failed && s_.step < SwitchStep::await_role && !rolls_back) {
