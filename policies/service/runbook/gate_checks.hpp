@@ -52,6 +52,7 @@ class Gate {
     void check_records();
     void check_lock();
     void check_sole_runner();
+    bool undoes_own_fence() const;
     void check_peer();
     void add_without_peer();
     void check_current();

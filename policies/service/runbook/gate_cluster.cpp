@@ -37,6 +37,13 @@ void Gate::check_sole_runner() {
             c_.votes->cluster.nodes[*runner].name + " runs the runbook, and takes over the switch");
 }
 
+/// The peer cannot have promoted by itself during an automatic failover that this process has begun, and a
+/// rollback restores the primary that the peer knows (L30).
+bool Gate::undoes_own_fence() const {
+    return c_.votes && c_.votes->is_pair() && w_.is_automatic() && c_.now.at(w_.started) >= s_.born &&
+           c_.votes->informed && !other_sole_runner(c_, w_.to);
+}
+
 /// In a pair only the peer's record shows that a switch is current. A failover with the permission to act
 /// alone is exempt, and so is what remains to be done after the promotion (L30).
 void Gate::check_peer() {

@@ -11,7 +11,7 @@ namespace fairway::policies {
 void Gate::check_rollback() {
     expect(!w_.promotion_begun, "a promotion that may have happened is not rolled back");
     check_hooks();
-    check_sole_runner();
+    if (!undoes_own_fence()) check_sole_runner();
     check_peer();
     check_lock();
     check_claims();

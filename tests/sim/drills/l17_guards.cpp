@@ -196,3 +196,34 @@ TEST_CASE("L28: a switch that waits for the lock of its last hook has moved the 
     CHECK(s.runbook().runs().back().step == Step::after_failover);
     for (const std::string& node : s.running()) CHECK_FALSE(s.report(node).services[0].running);
 }
+
+TEST_CASE("G10: a pair with a third datacenter undoes its fence if the other node is lost meanwhile") {
+    ClusterStory s{
+        sites(3, {{"shop", with_rollback}}, with_references), {{"ns1", "west"}, {"ns2", "east"}}, as_pair};
+    s.allow_outages();
+    s.compare_answers(false);
+    s.runbook().programs[Step::fence].takes = 6s;
+    s.runs(1min);
+    s.target("10.1.0.1:8080", saying::status(503));
+    for (int n = 0; n < 300 && s.runbook().runs().empty(); ++n) s.runs(1s);
+    s.power_off("ns2");
+    s.runs(1min);
+    CHECK(s.runbook().text() == "fence east, unfence east");
+    CHECK(s.world().database("east").takes_writes());
+}
+
+TEST_CASE("L17: a failover whose optional fence has failed ends when the old primary serves again") {
+    Drill s{sites(2, {{"shop", follow + "failover: automatic\nhooks: {fence: {exec: [/srv/fence], required: "
+                                        "false}, promote: {exec: [/srv/promote]}}\n"}})};
+    s.program(Step::fence).takes = 8s;
+    s.program(Step::fence).failure = "exit status 1";
+    s.runs(1min);
+    s.kill("east");
+    REQUIRE(s.runs_until([&] { return !s.runbook().runs().empty(); }, 1min));
+    s.revive("east");
+    s.database("east").recover();
+    s.runs(2min);
+    CHECK(s.runbook().text() == "fence east");
+    CHECK(s.waiting_switch("shop").empty());
+    CHECK(s.answers("shop") == "east");
+}
