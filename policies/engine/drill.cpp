@@ -186,9 +186,12 @@ void Engine::State::end_drill(Effects& out, const std::string& why, Severity sev
     std::erase_if(
         about_to_fall, [&](const AboutToFall& b) { return members[b.slot].spec.datacenter == drill->report.datacenter; });
     for (ServiceState& s : services)
-        for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
-            if (model->datacenter_of(model->services[s.index], e).name == drill->report.datacenter)
-                s.endpoints[e].forget_outage(); // it never was away: nothing damps it
+        for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
+            const std::string& datacenter = model->datacenter_of(model->services[s.index], e).name;
+            if (datacenter != drill->report.datacenter || !s.endpoints[e].out_since) continue;
+            s.endpoints[e].forget_outage(); // it never was away: nothing damps it
+            update(s, out, now);
+        }
     out.transitions.push_back({.change = Change::drill_ended,
                                .severity = severity,
                                .datacenter = drill->report.datacenter,
