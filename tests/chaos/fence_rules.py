@@ -21,6 +21,7 @@ TAKEOVER = 135.0  # at most, from the start of a hook whose node is lost: the lo
 STEPS = ("prepare", "fence", "promote", "unfence")
 FAILED_HOOK, DEAD_TARGET, NO_NODE = "a hook failed", "the target was down", "no node could run hooks"
 TOO_MUCH_LOSS, OVERRIDE = "the primary was switched off with too much lag", "an operator had set an override"
+THIRD_SITE = "the primary was switched off, and a third site may have had a primary"
 
 
 @dataclass(frozen=True)
@@ -105,6 +106,8 @@ def _exception(history: History, fence: HookRun, until: float) -> str:
         return NO_NODE
     if loses_too_much(history, fence, until):
         return TOO_MUCH_LOSS
+    if _is_switched_off(history, fence, until) and _has_unknown_site(history, fence, until):
+        return THIRD_SITE
     overrides = [c for c in history.commands if c.status != 1 and c.start < until and concerns(c, "shop")
                  and (c.words[0] == "freeze" or (c.words[0] == "drain" and fence.target in c.words))]
     return OVERRIDE if any(override_ended(history, c) > fence.start for c in overrides) else ""
@@ -118,13 +121,24 @@ def _some_node_may_run_hooks(history: History, fence: HookRun, at: float) -> boo
     return any(reach.has_majority(history, node, at) and reach.reaches_etcd(history, node, at) for node in reach.nodes_of(history) if node not in history.witnesses)
 
 
+def _is_switched_off(history: History, fence: HookRun, until: float) -> bool:
+    return any((f.kind, f.site) == ("cut_off", fence.source) and fence.start <= f.start < until for f in history.faults)
+
+
+def _has_unknown_site(history: History, fence: HookRun, until: float) -> bool:
+    """The database of a third site is unreachable, or is an old primary that a failed rejoin has left stopped."""
+    rejoins = {h.source: h for h in history.hooks if h.step == "rejoin" and h.end <= until}
+    return any(history.faults_during(fence.start, until, (*SERVER_DOWN, "partition", "firewall"), site) or (site in rejoins and rejoins[site].status != 0)
+               for site in set(history.sites) - {fence.source, fence.target})
+
+
 def loses_too_much(history: History, fence: HookRun, until: float) -> bool:
     """The machine is off, which no hook can undo, and the target may lack more than an automatic failover may lose.
 
     Nobody can tell when an unreachable primary has stopped writing, so its lag grows until the fence has ended. The standby's last known
     position can be one probe older than the fault.
     """
-    if not any((f.kind, f.site) == ("cut_off", fence.source) and fence.start <= f.start < until for f in history.faults):
+    if not _is_switched_off(history, fence, until):
         return False
     timing = history.timing
     start, end = fence.start - timing.detection - RECOVERY, min(until, max(h.end for h in history.hooks if h.step == "fence" and fence.start <= h.start < until))

@@ -528,6 +528,20 @@ def _(lab: Lab) -> None:
     approved_at(stopped().fault("crash", "west", 95, 97), 100).is_found("G10", "the target fails after the minute")
 
 
+@story("G10: a third site whose database is down excuses only a fence that cannot be undone")
+def _(lab: Lab) -> None:
+    def beside_north(*faults: tuple[str, str, float, float]) -> Case:
+        case = stopped()
+        case.history.sites = ("east", "west", "north")
+        for fault in faults:
+            case.fault(*fault)
+        return approved_at(case, 100)
+    off, north_down = ("cut_off", "east", 25, 110), ("crash", "north", 20, 90)
+    beside_north(off, north_down).is_found("", "north may have a primary")
+    beside_north(off).is_found("G10", "north is a standby")
+    beside_north(north_down).is_found("G10", "the fence can be undone")
+
+
 @story("the operator keeps away from a fence until G10 can be judged")
 def _(lab: Lab) -> None:
     def unattended(case: Case) -> list[int]:

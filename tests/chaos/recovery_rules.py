@@ -28,13 +28,14 @@ def flapped(history: History) -> set[str]:
     """The sites whose application may have failed twice. They stay out of rotation for 10 minutes, which is longer than a schedule."""
     def failures(site: str) -> int:
         errors = [at for at, place in history.failures if place == site]  # three of them, 250 ms apart, are a verdict
-        gaps = sum(b - a > 1.5 * history.timing.interval or (b - a > 0.5 and sum(a < at < b for at in errors) >= 3)
-                   for a, b in itertools.pairwise(history.passes.get(site, [])) if b > history.start)
+        gaps = [(a, b) for a, b in itertools.pairwise(history.passes.get(site, [])) if b > history.start
+                and (b - a > 1.5 * history.timing.interval or (b - a > 0.5 and sum(a < at < b for at in errors) >= 3))]
         # A node in a partitioned site loses all other sites, and the other nodes' probes hide that gap.
         # The partition of a pair includes the fault `public` of each site.
         faults = [f for f in history.faults if not (history.is_pair and f.kind == "partition")]
-        hidden = sum((f.kind in ("power", "partition", "blind", "public") and f.site == site) or (f.kind == "partition" and bool(history.machines)) for f in faults)
-        return max(gaps, hidden)
+        hidden = [f for f in faults if (f.kind in ("power", "partition", "blind", "public") and f.site == site) or (f.kind == "partition" and history.machines)]
+        separate = sum(not any(f.overlaps(a, b) for f in hidden) for a, b in gaps)
+        return max(len(gaps), len(hidden) + separate)
     return {site for site in history.sites if failures(site) > 1}
 
 
