@@ -40,16 +40,16 @@ bool lost_name_server(const Report& r, const std::string& datacenter, Instant at
     return returned && steady;
 }
 
-/// The datacenter that a failover to this standby has fenced, while that is open or has just turned back. The
-/// standby then lags because of the same interruption. Empty: there is none.
+/// The datacenter that a failover of this standby's service has fenced, while that is open or has just turned
+/// back. Every standby then lags because of the same interruption. Empty: there is none.
 std::string fenced_source(const Report& r, const MemberReport& m) {
     if (!m.stateful || m.verdict != Readiness::ready || !m.has_had_lag) return {};
     for (const ServiceReport& s : r.services) {
         const auto& w = s.running;
         const auto& end = s.last_switch;
-        const bool is_open = w && !w->requested() && w->fence.begun() && w->to == m.datacenter;
+        const bool is_open = w && !w->requested() && w->fence.begun() && w->from != m.datacenter;
         const bool has_turned_back =
-            end && !end->done && end->fence_begun && end->to == m.datacenter && r.at.wall - end->at < 2min;
+            end && !end->done && end->fence_begun && end->from != m.datacenter && r.at.wall - end->at < 2min;
         if ((is_open || has_turned_back) && std::ranges::count(m.services, s.name) > 0)
             return is_open ? w->from : end->from;
     }

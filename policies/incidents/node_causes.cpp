@@ -117,8 +117,8 @@ bool Grouping::is_of_reboot(const Alarm& a) const {
 /// Whether this node reaches none of several others, or neither its peer nor a reference, so that the fault
 /// is probably its own.
 bool Grouping::is_alone() const {
-    return r_.cluster &&
-           (r_.cluster->nodes.size() > 2 || (r_.cluster->pair && (r_.cluster->cut_off || r_.doubt))) &&
+    return r_.cluster && r_.cluster->nodes.size() > 1 &&
+           (r_.cluster->nodes.size() > 2 || r_.cluster->cut_off || r_.doubt) &&
            std::ranges::count(r_.cluster->nodes, true, &ClusterReport::Node::heard) == 1;
 }
 
