@@ -70,8 +70,8 @@ bool outranks_fallback(const Turn& t, EndpointIndex e) {
     if (!lacks_site(t.s, t.c) || (none_fit(t.s) && is_ranked(t.c.service))) return false;
     for (EndpointIndex other = 0; other < t.s.endpoints.size(); ++other) {
         const EndpointState& state = t.s.endpoints[other];
-        if (!state.excluded && state.rank.settled == SiteClass::working && !is_stopgap(t.c.service, other))
-            return false;
+        const bool can_take_over = state.rank.settled == SiteClass::working && has_risen(t.s, t.c, other);
+        if (can_take_over && !state.excluded && !is_stopgap(t.c.service, other)) return false;
     }
     return true;
 }

@@ -157,6 +157,24 @@ TEST_CASE("L8: a disputed site outranks a dead one on both nodes, unless an appr
     }
 }
 
+TEST_CASE("L8: a disputed site keeps its clients until the dead one has recovered") {
+    std::string yaml = sites(2, {{"www", weighted + "on_all_down: servfail\n"}}, with_references);
+    yaml += "defaults: {check: {rise: 5}}\n";
+    ClusterStory s{yaml, {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    s.compare_answers(false);
+    s.runs(1min);
+    s.target_for("ns1", WebPair::west, saying::nothing());
+    s.runs(30s);
+    s.target(WebPair::east, saying::status(503));
+    s.runs(100s);
+    s.answered = [](const std::string&, const std::string&, const std::string& answer) {
+        CHECK(answer != "SERVFAIL");
+    };
+    s.target_works(WebPair::east);
+    s.runs(2min);
+    CHECK(s.answers("ns1", "www") == "east");
+}
+
 TEST_CASE(
     "L8: a node without its private link answers the other sites, and does not claim that clients fail") {
     for (const Duration detection : {0s, 11s}) {
