@@ -276,7 +276,9 @@ CommandResult Engine::obey(const Command& given, Effects& out, Now now) {
         if (set || end) continue;
         const std::vector<ServiceIndex> followers = followers_of(s, st.context(i, now));
         for (const ServiceIndex other : followers) st.services[other].freeze.thaw_if(moves && is_frozen(other));
-        if (s.running && (is_frozen(i) || std::ranges::any_of(followers, is_frozen))) s.running.pass_freeze();
+        if (!s.running || !(is_frozen(i) || std::ranges::any_of(followers, is_frozen))) continue;
+        s.running.pass_freeze();
+        st.update(s, out, now);
     }
     return result;
 }
