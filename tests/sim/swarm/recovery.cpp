@@ -67,6 +67,7 @@ bool is_pairs_database(const Setup& setup, const DrawnService& s) {
 
 /// As `fairwayctl kubernetes accept`.
 void confirm_deletions(Stage& stage, Server& server) {
+    if (stage.setup.joins) server.teams->review(); // The daemon does so by a timer.
     for (std::size_t site = 0; stage.setup.joins && site < stage.setup.sites; ++site)
         for (const policies::Deletion& d : stage.engine(server).deletions(site_names[site])) {
             if (!d.refusal.empty() || stage.setup.find(d.service)) continue;
