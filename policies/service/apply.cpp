@@ -153,7 +153,7 @@ void apply(Turn& t, const LatchDecision::Move& move) {
 void apply(Turn& t, LatchDecision&& d) {
     expect(!d.first || (!t.s.latch.active && !d.move), "only a service without a place gets its first one");
     apply(t, std::move(d.notes));
-    t.s.latch.awaiting_failback = d.awaiting_failback;
+    t.noted |= std::exchange(t.s.latch.awaiting_failback, d.awaiting_failback) != d.awaiting_failback;
     if (d.confirmed) {
         t.s.latch.provisional.reset();
         t.noted = true;
