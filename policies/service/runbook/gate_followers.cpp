@@ -25,8 +25,6 @@ void Gate::check_frozen_followers() {
     const std::string text = c_.model.services[frozen->index].title() +
                              " uses the same database, and a freeze keeps its clients in " + w_.from;
     add(needs_approval, asks, text, Flag::while_frozen, "freeze").accepted = w_.while_frozen;
-    // The last target that responds may fall silent without a new verdict of this service.
-    all_.back().due = c_.now.mono + 1s;
 }
 
 } // namespace fairway::policies

@@ -81,7 +81,8 @@ bool target_down(const ServiceContext& c, EndpointIndex to) {
 }
 
 bool refuses(const ServiceContext& c, EndpointIndex e) {
-    return c.any_member(e, [](const MemberState& m) { return looked_at(m) && m.health.refused; });
+    // A check under `not` may have been refused for days, which says nothing about this outage.
+    return c.any_needed_member(e, [](const MemberState& m) { return looked_at(m) && m.health.refused; });
 }
 
 bool speaks_itself(const MemberState& m) {

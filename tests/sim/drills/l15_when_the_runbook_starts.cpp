@@ -94,6 +94,18 @@ TEST_CASE("L15: silence without a witness asks a person, and check-config's advi
         CHECK(s.runbook().runs().empty());
         CHECK_FALSE(s.waiting_switch("shop").empty());
     }
+    SUBCASE("the refusals of a check under `not` are from before the outage") {
+        std::string yaml = sites(2, {{"shop", automatic}}, home);
+        yaml.replace(yaml.find("application: web"), 16, "application: {all: [web, {not: closed}]}");
+        yaml.insert(yaml.find("checks:\n") + 8, "  closed: {type: tcp, port: 8099}\n");
+        Drill s{yaml};
+        for (const char* target : {"10.1.0.1:8099", "10.2.0.1:8099"}) s.target(target, saying::refused());
+        s.runs(1min);
+        s.kill("east");
+        s.runs(10min);
+        CHECK(s.runbook().runs().empty());
+        CHECK_FALSE(s.waiting_switch("shop").empty());
+    }
     SUBCASE("a reference answers") {
         Drill s{sites(2, {{"shop", automatic}}, home + with_references)};
         s.runs(1min);
