@@ -27,7 +27,7 @@ WRONG = {"address": (CONFIGURATION, "[192.0.2.20]", "[192.0.2.21]"),
          "path": (CONFIGURATION, "/healthz", "/health"),
          "password": ("inventory.yaml", "{{ fairway_check_password }}", "mistyped"),
          "CA file": (CONFIGURATION, PATH, f"{PATH}    tls: {{ca: cluster-ca.pem}}\n")}
-FAILING = "services:\n  new.gtm.example.com: {policy: weighted, application: web, endpoints: {east: {addresses: [192.0.2.20]}}}\n"
+FAILING = "services:\n  new.gtm.example.com: {policy: weighted, application: web, endpoints: {east: {addresses: [192.0.2.21]}}}\n"
 
 
 class Locations(AnsibleScenario):
