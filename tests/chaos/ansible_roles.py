@@ -25,7 +25,7 @@ from chaos.playbooks.growth import Growth  # noqa: E402
 from chaos.playbooks.guards import Faults, Outages  # noqa: E402
 from chaos.playbooks.locations import Locations  # noqa: E402
 from chaos.playbooks.upgrade import Upgrade  # noqa: E402
-from chaos.release import UNLINKED, obtain  # noqa: E402
+from chaos.release import PREVIOUS, obtain  # noqa: E402
 from chaos.report import stalls_line  # noqa: E402
 from lab import Lab, Skip, check, needs_namespaces, needs_root, story, tell  # noqa: E402
 
@@ -49,7 +49,7 @@ class Packages:
 
 
 def old_tree(lab: Lab) -> pathlib.Path:
-    build, tree = obtain(None, UNLINKED, ("package",)).programs, lab.directory / "old"
+    build, tree = obtain(None, ("package",)).programs, lab.directory / "old"
     packages.stage(build, tree)
     return tree
 
@@ -75,7 +75,7 @@ parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("scenarios", nargs="+", choices=SCENARIOS)
 parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("FAIRWAY_BUILD", ROOT / "build"), help="a build directory of meson")
 packages.add_package_option(parser)
-parser.add_argument("--old-package", type=pathlib.Path, help=f"a tree with {UNLINKED} below usr/; by default it is built from git")
+parser.add_argument("--old-package", type=pathlib.Path, help=f"a tree with {PREVIOUS} below usr/; by default it is built from git")
 parser.add_argument("--keep", action="store_true", help="keep the logs of scenarios that pass")
 options = parser.parse_args()
 for chosen in options.scenarios:

@@ -32,7 +32,7 @@ class ClusterTrial(Trial):
         return machines
 
     def _fairway(self, programs: pathlib.Path, hooks: pathlib.Path) -> tuple[Fairway, Events]:
-        # Release f05b147 asks the resolver even for an IP address. This one refuses at once.
+        # This resolver refuses at once, so that no lookup waits for a timeout.
         (self.store.machines / "resolv.conf").write_text("nameserver 127.0.0.1\n")
         if pathlib.Path("/etc/resolv.conf").exists():
             run("mount", "--bind", self.store.machines / "resolv.conf", "/etc/resolv.conf")

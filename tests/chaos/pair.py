@@ -22,7 +22,7 @@ GOSSIP_PORT = 9094
 
 
 class PairNode(Node):
-    """Unlinked, it has the settings of the deployments of version 0.3.0: ns2 runs the hooks, and each node has an Alertmanager of its own."""
+    """While the nodes are unlinked, ns2 runs the hooks, and each node has an Alertmanager of its own."""
 
     def __init__(self, name: str, store: Store, programs: pathlib.Path, hooks: pathlib.Path, history: History, etcd: Etcd) -> None:
         super().__init__(name, store, programs, hooks, history, etcd)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Moves two unlinked name servers of version 0.3.0 to a pair and back as docs/upgrading.md says, under load. It needs root.
+"""Links two name servers of the previous release and upgrades the pair as docs/upgrading.md says, and goes back, under load. It needs root.
 
 The primary is lost while only one node has `cluster.pair`. The judge checks the whole history, except for what only a pair promises while
 the nodes are not linked.
@@ -21,13 +21,14 @@ from chaos.campaign import run_campaign  # noqa: E402
 from chaos.history import History  # noqa: E402
 from chaos.judge import Verdict, judge  # noqa: E402
 from chaos.pair_rules import hooks_run_in_target  # noqa: E402
-from chaos.release import UNLINKED, Release, obtain  # noqa: E402
+from chaos.release import PREVIOUS, Release, obtain  # noqa: E402
 from chaos.schedule import ClusterSetup, Event, Schedule, Setup  # noqa: E402
 from lab import Failure, check, equal, story, tell  # noqa: E402
 
 CALM = 8  # seconds after a move, after which the judge allows no answer to change
 SETTLE = Event("settle", at=3)
-UPGRADE = [Event("new_release", node="ns1"), Event("new_release", node="ns2"), Event("gossip", node="ns1"), Event("gossip", node="ns2")]
+GOSSIP = [Event("gossip", node="ns1"), Event("gossip", node="ns2")]
+UPGRADE = [Event("new_release", at=CALM, node="ns1"), Event("new_release", node="ns2"), SETTLE]
 DATABASE_LOSS = [Event("power", "primary", CALM, 60), SETTLE]
 SITE_LOSS = [Event("site_loss", "primary", CALM, 30, until="late"), SETTLE]
 
@@ -78,10 +79,10 @@ def verdict_of(history: History) -> Verdict:
     return dataclasses.replace(verdict, violations=[v for v in verdict.violations if v not in excused or linked < v.at < unlinked])
 
 
-@story("ns2 alone fails over to west while only ns1 has the key; the pair then shares its overrides, and fails over in both directions")
+@story("ns2 alone fails over to west while only ns1 has the key; the upgraded pair shares its overrides, and fails over in both directions")
 def _(release: Release) -> None:
     steps = [command("ns1", "drain www east --reason test"), command("ns1", "drain mail west --reason test"), command("ns2", "drain mail west --reason test"),
-             command("ns2", "freeze mail --reason test"), *UPGRADE, Event("link", node="ns1"), *DATABASE_LOSS, Event("link", at=CALM, node="ns2"), SETTLE,
+             command("ns2", "freeze mail --reason test"), *GOSSIP, Event("link", node="ns1"), *DATABASE_LOSS, Event("link", at=CALM, node="ns2"), SETTLE, *UPGRADE,
              command("ns1", "unfreeze mail"), command("ns2", "undrain www east"), command("ns1", "undrain mail west"), SETTLE, *SITE_LOSS, *SITE_LOSS]
     with carried_out(release, ("east", "west"), steps, [("west", "ns2"), ("east", "ns1"), ("west", "ns2")]) as history:
         equal(overrides(history, 0), [["drain:mail in west", "drain:www in east"], ["drain:mail in west", "freeze:mail"]], "overrides in the mixed state")
@@ -91,15 +92,16 @@ def _(release: Release) -> None:
 
 @story("ns2 alone fails over to east while only ns1 has the key; on the way back ns1 runs no hook from its reload on")
 def _(release: Release) -> None:
-    back = [Event("unlink", node="ns2"), Event("no_gossip", node="ns1"), Event("no_gossip", node="ns2"), Event("old_release", node="ns1"), Event("old_release", node="ns2")]
-    steps = [*UPGRADE, Event("link", node="ns1"), *DATABASE_LOSS, Event("link", at=CALM, node="ns2"), SETTLE, command("ns1", "drain mail east --reason test"),
-             Event("unlink", at=3, node="ns1"), *DATABASE_LOSS, *back, SETTLE, *DATABASE_LOSS]
+    downgrade = [Event("old_release", at=3, node="ns1"), Event("old_release", node="ns2"), SETTLE]
+    steps = [*GOSSIP, Event("link", node="ns1"), *DATABASE_LOSS, Event("link", at=CALM, node="ns2"), SETTLE, *UPGRADE,
+             command("ns1", "drain mail east --reason test"), *downgrade, Event("unlink", at=3, node="ns1"), *DATABASE_LOSS,
+             Event("unlink", node="ns2"), Event("no_gossip", node="ns1"), Event("no_gossip", node="ns2"), SETTLE, *DATABASE_LOSS]
     with carried_out(release, ("west", "east"), steps, [("east", "ns2"), ("west", "ns2"), ("east", "ns2")]) as history:
         equal(overrides(history, when(history, "ns2 gets the old release")), [["drain:mail in east"]] * 2, "overrides after the downgrade")
 
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("FAIRWAY_BUILD", ROOT / "build"), help="where the new fairwayd and fairwayctl are")
-parser.add_argument("--old", type=pathlib.Path, help=f"where those of {UNLINKED} are; by default they are built from git")
+parser.add_argument("--old", type=pathlib.Path, help=f"where those of {PREVIOUS} are; by default they are built from git")
 options = parser.parse_args()
-tell(lambda lab: obtain(options.old, UNLINKED))
+tell(lambda lab: obtain(options.old))

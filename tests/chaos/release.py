@@ -1,6 +1,6 @@
-"""The programs and the hooks of an earlier release. Each is built once, in .cache/releases, also if several tests ask at once.
+"""The programs and the hooks of the previous release. It is built once, in .cache/releases, also if several tests ask at once.
 
-tests/run builds them before the tests, with `python3 -m chaos.release COMMIT`.
+tests/run builds it before the tests, with `python3 -m chaos.release`.
 """
 
 import fcntl
@@ -8,7 +8,6 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import zlib
 from dataclasses import dataclass
 
@@ -17,12 +16,7 @@ from lab import needs_namespaces, needs_root
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CACHE = ROOT / ".cache" / "releases"
 PROGRAMS = ("daemon/fairwayd", "daemon/ctl/fairwayctl")
-RELEASE = "f05b147"
-UNLINKED = "822f8e9"  # version 0.3.0, the last without `cluster.pair`
-PAIRED = "6220e0f"    # version 0.4.0, the first with it
-PREVIOUS = "91f03ac"  # version 0.5.0
-HOOKS = {RELEASE: "packaging/examples/runbook", **dict.fromkeys((UNLINKED, PAIRED, PREVIOUS), "packaging/runbooks")}
-UNITY_SIZE = {RELEASE: 8, UNLINKED: 16, PAIRED: 16, PREVIOUS: 16}
+PREVIOUS = "d11a66d"  # version 0.6.0
 
 
 @dataclass
@@ -31,17 +25,17 @@ class Release:
     hooks: pathlib.Path
 
 
-def obtain(built: pathlib.Path | None, commit: str = RELEASE, targets: tuple[str, ...] = PROGRAMS) -> Release:
+def obtain(built: pathlib.Path | None, targets: tuple[str, ...] = PROGRAMS) -> Release:
     """The hooks come from git. So do the programs, unless a build of them is given. An interrupted build continues."""
     needs_root()
     needs_namespaces()
-    return _build(built, commit, targets)
+    return _build(built, targets)
 
 
-def _build(built: pathlib.Path | None, commit: str, targets: tuple[str, ...]) -> Release:
+def _build(built: pathlib.Path | None, targets: tuple[str, ...]) -> Release:
     # The unit size is that of its package. In larger units its private names collide.
-    options = ["-Doptimization=0", "-Ddebug=false", "-Dunity=on", f"-Dunity_size={UNITY_SIZE[commit]}"]
-    home = CACHE / f"{commit}-{zlib.crc32(str((ROOT, options)).encode()):08x}"  # a build directory cannot be moved
+    options = ["-Doptimization=0", "-Ddebug=false", "-Dunity=on", "-Dunity_size=16"]
+    home = CACHE / f"{PREVIOUS}-{zlib.crc32(str((ROOT, options)).encode()):08x}"  # a build directory cannot be moved
     source, build = home / "source", home / "build"
     home.mkdir(parents=True, exist_ok=True)
     with open(home / "lock", "w") as lock:
@@ -58,12 +52,12 @@ def _build(built: pathlib.Path | None, commit: str, targets: tuple[str, ...]) ->
                 run(*command)
                 directory.with_suffix(".done").touch()
 
-        make_once(source, "bash", "-o", "pipefail", "-c", 'git -C "$0" archive "$1" | tar -x -m -C "$2"', ROOT, commit, source)
+        make_once(source, "bash", "-o", "pipefail", "-c", 'git -C "$0" archive "$1" | tar -x -m -C "$2"', ROOT, PREVIOUS, source)
         if not built:
             make_once(build, "meson", "setup", build, source, *options)
             run("ninja", "-C", build, f"-j{len(os.sched_getaffinity(0))}", *targets)
-    return Release((built or build).resolve(), source / HOOKS[commit])
+    return Release((built or build).resolve(), source / "packaging" / "runbooks")
 
 
 if __name__ == "__main__":
-    _build(None, sys.argv[1], PROGRAMS)
+    _build(None, PROGRAMS)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Upgrades a cluster or a pair one node at a time, under load, with a failover and a switchover in the mixed state. It needs root.
+"""Upgrades a cluster or a pair from the previous release, one node at a time and under load, with a failover and a switchover in the mixed state. It needs root.
 
 Each node has the hooks of its own release. A drain and a freeze are given at the start, and must hold to the end.
 """
@@ -14,13 +14,11 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[0] = str(ROOT / "tests")
 from chaos.campaign import run_campaign  # noqa: E402
-from chaos.release import PAIRED, PREVIOUS, RELEASE, Release, obtain  # noqa: E402
+from chaos.release import PREVIOUS, Release, obtain  # noqa: E402
 from chaos.schedule import ClusterSetup, Event, Schedule, Setup  # noqa: E402
 from lab import Failure, check, equal, story, tell  # noqa: E402
 
-# With a node of f05b147 only these guarantees hold. With a later release all do.
-KEPT = ("G3", "G8", "END")  # one hook at a time with growing tokens, overrides hold, no answer changes, and writes resume
-CALM = 8                    # seconds after a move, after which the judge allows no answer to change
+CALM = 8  # seconds after a move, after which the judge allows no answer to change
 
 
 def upgrades(nodes: tuple[str, ...], at: float) -> list[Event]:
@@ -32,15 +30,15 @@ def upgrade(release: Release, first: tuple[str, ...], last: tuple[str, ...]) -> 
     events = (Event("drain_www", "primary", node="ns2" if options.pair else "ns3"), Event("freeze_mail", anchor="previous", node="ns1"), *upgrades(first, CALM),
               Event("site_loss", "primary", 5, 60, "previous"), Event("wait", lasts=120, anchor="previous", until="rejoined"),
               Event("switchover", "standby", 2, anchor="previous"), Event("wait", lasts=120, anchor="previous", until="back"), *upgrades(last, CALM))
-    # The hook rejoin of f05b147 refuses a primary that runs. The operator does not follow the advice of status to end the freeze.
+    # The operator does not follow the advice of status to end the freeze.
     cluster = ClusterSetup(etcd_auth=not options.pair, old=True, pair=options.pair)
-    setup = Setup(autostart=options.release != RELEASE, reaction=math.inf, cluster=cluster)
+    setup = Setup(reaction=math.inf, cluster=cluster)
     schedule = Schedule(f"{'-'.join(first)}-first", setup, events)
     outcome, = run_campaign("postgresql", [schedule], options.build.resolve(), ROOT / "packaging/runbooks", 1, True, (release.programs, release.hooks))
     history, verdict = outcome.history, outcome.verdict
     if not history or not verdict:
         raise Failure("the schedule could not be run")
-    equal([v.text for v in verdict.violations if v.guarantee in KEPT or options.release != RELEASE], [], "violations")
+    equal([v.text for v in verdict.violations], [], "violations")
     equal([(p.new, p.cause, p.run.node) for p in verdict.promotions], [("west", "automatic", "ns2"), ("east", "planned", "ns1")], "promotions")
     equal(verdict.overrides, 2, "overrides that were judged")
     check(not any(c.words[0] in ("undrain", "unfreeze") for c in history.commands), "the operator has ended an override")
@@ -51,22 +49,21 @@ def upgrade(release: Release, first: tuple[str, ...], last: tuple[str, ...]) -> 
 
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-parser.add_argument("release", nargs="?", choices=(RELEASE, PAIRED, PREVIOUS), default=RELEASE, help="the commit with which the nodes begin")
 parser.add_argument("--pair", action="store_true", help="a pair instead of three nodes")
 parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("FAIRWAY_BUILD", ROOT / "build"), help="where the new fairwayd and fairwayctl are")
-parser.add_argument("--old", type=pathlib.Path, help="where those of the release are; by default they are built from git")
+parser.add_argument("--old", type=pathlib.Path, help="where those of the previous release are; by default they are built from git")
 options = parser.parse_args()
 OTHERS = ("ns1",) if options.pair else ("ns1", "ns3")
 
 
-@story(f"the last node of {options.release} runs the failover")
+@story(f"the last node of {PREVIOUS} runs the failover")
 def _(release: Release) -> None:
     upgrade(release, OTHERS[::-1], ("ns2",))
 
 
-@story(f"the first node that is upgraded from {options.release} runs the failover")
+@story(f"the first node that is upgraded from {PREVIOUS} runs the failover")
 def _(release: Release) -> None:
     upgrade(release, ("ns2",), OTHERS)
 
 
-tell(lambda lab: obtain(options.old, options.release))
+tell(lambda lab: obtain(options.old))

@@ -29,6 +29,7 @@ RELEASES = pathlib.Path(__file__).resolve().parents[1] / "compat"
 EAST, WEST, OTHER, OWN = "127.0.77.1", "127.0.77.2", "127.0.77.9", "127.0.77.53"  # as the recorded state names them
 NODES = {"ns1": OWN, "ns2": "127.0.77.54"}
 SHOP = "shop.gtm.example.com"
+RECORDED_HOME = "/etc/fairway"  # stands in the records for the directory of the configuration
 TOKEN = secrets.token_hex(20)
 
 
@@ -124,13 +125,44 @@ def copy_state(release: pathlib.Path, home: pathlib.Path, written: int) -> None:
     state, now = home / "state", int(time.time() * 1000)
     shutil.copytree(release / "state", state, ignore=shutil.ignore_patterns("*.db*"))
     for served in state.glob("served/*"):
-        os.renames(served / "etc" / "fairway", f"{served}{home}")
+        os.renames(f"{served}{RECORDED_HOME}", f"{served}{home}")
     for name in ("state.db", "journal.db"):
         old, new = sqlite3.connect(f"file:{release / 'state' / name}?immutable=1", uri=True), sqlite3.connect(state / name)
-        new.executescript(moved_to_now("\n".join(old.iterdump()), written, now))
+        new.executescript(moved_to_now("\n".join(old.iterdump()), written, now).replace(RECORDED_HOME, str(home)))
         new.execute(f"PRAGMA user_version={old.execute('PRAGMA user_version').fetchone()[0]}")
         old.close()
         new.close()
+
+
+def record_state(home: pathlib.Path, release: pathlib.Path) -> None:
+    """The inverse of `copy_state`, for a daemon that has ended. The records name no path of this machine."""
+    state = release / "state"
+    shutil.rmtree(state, ignore_errors=True)
+    shutil.copytree(home / "state", state, ignore=shutil.ignore_patterns("*.db*", "lock"))
+    for served in state.glob("served/*"):
+        os.renames(f"{served}{home}", f"{served}{RECORDED_HOME}")
+    for file in state.glob("signed-zones"):
+        file.write_text(re.sub(r"(?<= file )\S+", lambda path: base64.b64encode(base64.b64decode(path[0]).replace(bytes(home), RECORDED_HOME.encode())).decode(),
+                               file.read_text()))
+    for name in ("state.db", "journal.db"):
+        old, new = sqlite3.connect(home / "state" / name), sqlite3.connect(state / name)
+        new.executescript("\n".join(old.iterdump()).replace(str(home), RECORDED_HOME))
+        new.execute(f"PRAGMA user_version={old.execute('PRAGMA user_version').fetchone()[0]}")
+        old.close()
+        new.close()
+
+
+def write_record(file: pathlib.Path, record: Json) -> None:
+    """Writes JSON with one line for each element of its first two levels."""
+    def text(value: Json, indent: str) -> str:
+        if len(indent) > 2 or not isinstance(value, (dict, list)) or len(json.dumps(value)) < 120:
+            return json.dumps(value)
+        if isinstance(value, list):
+            return "[\n" + ",\n".join(indent + text(element, indent + " ") for element in value) + f"\n{indent[1:]}]"
+        return "{\n" + ",\n".join(f"{indent}{json.dumps(key)}: {text(inside, indent + ' ')}" for key, inside in value.items()) + f"\n{indent[1:]}}}"
+
+    file.parent.mkdir(exist_ok=True)
+    file.write_text(text(record, " ") + "\n")
 
 
 def shares_of(fairway: Fairwayd, name: str, client: str = "192.0.2.1") -> dict[str, float]:
@@ -151,10 +183,37 @@ def remote_control(home: pathlib.Path) -> http.client.HTTPConnection:
     return http.client.HTTPSConnection(OWN, 9554, timeout=20, context=ssl.create_default_context(cafile=home / "ca.pem"))
 
 
-def external_dns_records(home: pathlib.Path) -> Json:
-    """What ExternalDNS in east is told of its records."""
+def external_dns(home: pathlib.Path, method: str, body: Json = None) -> http.client.HTTPResponse:
+    """A request of ExternalDNS in east."""
     login = base64.b64encode(f"fairway:east-{TOKEN}".encode()).decode()
     connection = remote_control(home)
-    connection.request("GET", "/v1/external-dns/east/records",
-                       headers={"Accept": "application/external.dns.webhook+json;version=1", "Authorization": f"Basic {login}"})
-    return json.load(connection.getresponse())
+    kind = "application/external.dns.webhook+json;version=1"
+    connection.request(method, "/v1/external-dns/east/records", body and json.dumps(body), {"Accept": kind, "Content-Type": kind, "Authorization": f"Basic {login}"})
+    return connection.getresponse()
+
+
+def external_dns_records(home: pathlib.Path) -> Json:
+    return json.load(external_dns(home, "GET"))
+
+
+def names_answered(fairway: Fairwayd, name: str) -> list[str]:
+    """All that is answered for a name: a weighted service names one of its sites each time."""
+    return sorted({str(record.data) for _ in range(100) for record in fairway.ask(name).answers})
+
+
+def dig(zone: str, kind: str) -> list[list[str]]:
+    """The words of each record of the answer, from its type on."""
+    command = ["dig", f"@{OWN}", "-p", "5353", "+tcp", "+dnssec", "+noall", "+answer", zone, kind]
+    return [line.split()[3:] for line in subprocess.check_output(command, text=True).splitlines()]
+
+
+def serial_of(zone: str) -> int:
+    return int(dig(zone, "SOA")[0][3])
+
+
+def keys_of(zone: str) -> Json:
+    """How many keys are published, offered to the parent zone, and sign."""
+    def count(kind: str, of: str) -> int:
+        return sum(record[0] == kind and record[1] != "0" for record in dig(zone, of))  # flags 0 asks to remove the DS record
+    return {"DNSKEY": count("DNSKEY", "DNSKEY"), "CDNSKEY": count("CDNSKEY", "CDNSKEY"), "sign keys": count("RRSIG", "DNSKEY"),
+            "sign records": count("RRSIG", "SOA")}

@@ -19,6 +19,7 @@ import typing
 import yaml
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from chaos.release import PREVIOUS  # noqa: E402
 from lab import Failure, Process, Silence, ask, check, equal, needs_namespaces, story, tell, wait_until  # noqa: E402
 from lab.conda import installed  # noqa: E402
 from lab.kubernetes import PACKAGE, ApiServer  # noqa: E402
@@ -300,17 +301,16 @@ def _(world: World) -> None:
     equal(world.template()["spec"]["containers"][0]["image"], "registry.example.com/fairway:VERSION", "the image")
 
 
-@story("releases of 0.2.0, 0.4.0 and 0.5.0 are upgraded with their values")
+@story("a release of the previous version is upgraded with its values")
 def _(world: World) -> None:
-    for commit in ("056eac3", "6220e0f", "91f03ac"):
-        old = f"old-{commit}"
-        (world.work / old).mkdir()
-        world.shell(f"git -C {ROOT} archive {commit} {CHART} packaging/prometheus | tar -x -C {old}")
-        world.shell(f"helm install {old} {old}/{CHART} --namespace fairway --set prometheusRule.enabled=true,service.loadBalancerIP=192.0.2.53")
-        world.shell(f"helm upgrade {old} {CHART} --namespace fairway --reuse-values")
-        equal(world.get("service", f"{old}-fairway")["spec"]["loadBalancerIP"], "192.0.2.53", "the address")
-        equal(world.template(f"{old}-fairway")["spec"]["terminationGracePeriodSeconds"], 60, "the grace period")
-        check(world.get("prometheusrule", f"{old}-fairway")["spec"]["groups"], "the rules are gone")
+    old = "old"
+    (world.work / old).mkdir()
+    world.shell(f"git -C {ROOT} archive {PREVIOUS} {CHART} packaging/prometheus | tar -x -C {old}")
+    world.shell(f"helm install {old} {old}/{CHART} --namespace fairway --set prometheusRule.enabled=true,service.loadBalancerIP=192.0.2.53")
+    world.shell(f"helm upgrade {old} {CHART} --namespace fairway --reuse-values")
+    equal(world.get("service", f"{old}-fairway")["spec"]["loadBalancerIP"], "192.0.2.53", "the address")
+    equal(world.template(f"{old}-fairway")["spec"]["terminationGracePeriodSeconds"], 60, "the grace period")
+    check(world.get("prometheusrule", f"{old}-fairway")["spec"]["groups"], "the rules are gone")
 
 
 @story("values that cannot work are refused with the remedy")

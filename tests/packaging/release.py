@@ -11,7 +11,7 @@ from lab import Lab, check, equal, story, tell  # noqa: E402
 from runner.table import ROOT  # noqa: E402
 
 EARLIER = ["0.1.0", "0.1.0+20261225T082434.f05b147", "0.2.0+20261227T072546.056eac3", "0.3.0+20261230T060157.822f8e9",
-           "0.4.0+20270101T004716.6220e0f", "0.5.0+20270103T144030.91f03ac"]
+           "0.4.0+20270101T004716.6220e0f", "0.5.0+20270103T144030.91f03ac", "0.6.0+20270104T191827.d11a66d"]
 
 
 def first(pattern: str, file: str) -> str:

@@ -40,7 +40,7 @@ BUILDS = {
 }
 # The step that installs the packages with each prefix, by the module of that name in tests/lab.
 REGISTRIES = {"conda": "conda-forge", "maven": "Maven Central"}
-RELEASE = "release:"  # the prefix of an earlier release of Fairway among a program's packages
+RELEASE = "release:"  # `release:previous` is the previous release of Fairway among a program's packages
 
 
 @dataclasses.dataclass(frozen=True)
@@ -117,7 +117,7 @@ def compile_steps(name: str, programs: list[Program]) -> list[Step]:
 
 
 def release_step(commit: str) -> Step:
-    return Step(f"{commit}: product", "build", [*LOW_PRIORITY, sys.executable, "-B", "-m", "chaos.release", commit], {"PYTHONPATH": "tests"},
+    return Step(f"{commit}: product", "build", [*LOW_PRIORITY, sys.executable, "-B", "-m", "chaos.release"], {"PYTHONPATH": "tests"},
                 frozenset({"packages"}))
 
 

@@ -15,7 +15,7 @@ class Standbys:
     From 6220e0f (0.4.0) on, `halted` and `lost` have failed over to west, and east has rejoined only `lost`. The database of `locked` in
     east was down, and refuses the login as it did before that.
 
-    In 91f03ac (0.5.0), `lost` has been promoted in west by a hook that then failed.
+    In 91f03ac (0.5.0), `lost` has been promoted in west by a hook that then failed. In later releases that is `partial`.
 
     The roles are in files, which config/standby.sh changes.
     """
@@ -27,10 +27,12 @@ class Standbys:
         self.set_roles("restored", east="fenced", west="standby")
         self.set_roles("halted", east="fenced", west="primary")
         self.set_roles("lost", east="standby", west="primary")
+        self.set_roles("partial", east="standby", west="primary")
+        self.locked_status: int | None = 401  # of the database in east; None closes the connection
         for name in ("findings", "refused-preflight.fails", "volume-rejoin.fails"):
             (home / name).touch()
         for site, address in (("east", EAST), ("west", WEST)):
-            for port in range(8081, 8087):
+            for port in range(8081, 8088):
                 WebServer(address, port, functools.partial(self.respond, site), keep_alive=True)
 
     def set_roles(self, name: str, **roles: str) -> None:
@@ -47,7 +49,9 @@ class Standbys:
         elif name == "warm":
             request.reply(200, {"role": "primary", "system": "s2", "position": 4096} if site == "east" else {"role": "standby", "system": "s2", "lag": 0.5})
         elif name == "locked":
-            request.reply(401 if site == "east" else 200, {})
+            if status := self.locked_status if site == "east" else 200:
+                request.reply(status, {})
+            request.close_connection = True
         elif name == "dump":
             request.reply(200, {"lag": 7200})
         else:
