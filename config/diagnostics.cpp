@@ -40,6 +40,7 @@ std::string Diagnostic::to_string() const {
     if (!out.empty()) out += ": ";
     out += severity == Severity::error     ? "error: "
            : severity == Severity::warning ? "warning: "
+           : severity == Severity::unsafe  ? "unsafe: "
                                            : "left out: ";
     return out + message;
 }
@@ -56,6 +57,10 @@ void Diagnostics::warning(Place where, std::string message) {
 void Diagnostics::fault(Place where, std::string message) {
     if (faults_ == Faults::refuse) return error(std::move(where), std::move(message));
     list_.push_back({Diagnostic::Severity::left_out, std::move(where), as_sentence(message)});
+}
+
+void Diagnostics::unsafe(Place where, std::string message) {
+    list_.push_back({Diagnostic::Severity::unsafe, std::move(where), as_sentence(message)});
 }
 
 std::string Diagnostics::to_string() const {

@@ -21,8 +21,9 @@ struct Diagnostic {
     enum class Severity {
         error,
         warning,
-        left_out
-    }; ///< left_out: a fault whose part is missing from what was read
+        left_out, ///< a fault whose part is missing from what was read
+        unsafe    ///< a setting that is read whole, but would harm clients or data
+    };
     Severity severity = Severity::error;
     Place place;
     std::string message;
@@ -43,6 +44,10 @@ class Diagnostics {
     void warning(Place where, std::string message);
     /// A fault that earlier versions did not notice. The caller leaves its part out, whatever the mode.
     void fault(Place where, std::string message);
+    /// A valid setting that would harm clients or data. The message names the line to add. It is no error
+    /// while the file is read, so the caller continues with the safest behavior that still answers. load()
+    /// then refuses the file, except at a start.
+    void unsafe(Place where, std::string message);
     Faults faults() const { return faults_; }
     bool ok() const { return errors_ == 0; }
     std::size_t errors() const { return errors_; }

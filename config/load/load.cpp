@@ -35,6 +35,10 @@ void hand_over(const Diagnostics& found, Diagnostics& problems) {
         case Diagnostic::Severity::error: problems.error(d.place, d.message); break;
         case Diagnostic::Severity::warning: problems.warning(d.place, d.message); break;
         case Diagnostic::Severity::left_out: problems.fault(d.place, d.message); break;
+        case Diagnostic::Severity::unsafe:
+            if (problems.faults() == Diagnostics::Faults::refuse) problems.error(d.place, d.message);
+            else problems.unsafe(d.place, d.message);
+            break;
         }
     }
 }
@@ -66,8 +70,9 @@ std::shared_ptr<Model> load(const std::filesystem::path& file, Diagnostics& prob
         if (model) model->sections = std::move(sections);
         if (kept) *kept = source;
     }
+    const std::size_t earlier_errors = problems.errors();
     hand_over(found, problems);
-    return found.ok() ? model : nullptr;
+    return problems.errors() == earlier_errors ? model : nullptr;
 }
 
 } // namespace fairway::load

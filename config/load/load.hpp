@@ -21,7 +21,7 @@ class Source;
 ///
 /// With `Diagnostics problems(Diagnostics::Faults::leave_out)`, as at a start, faults that earlier versions
 /// did not notice do not refuse it: the smallest part at fault (a record, a branch) is left out of the model,
-/// and `problems` has each with Severity::left_out and its line.
+/// and `problems` has each with Severity::left_out and its line. An unsafe setting does not refuse it either.
 ///
 /// `joins` are the requests of Kubernetes objects (config/load/kubernetes/joined.hpp); null: those in the state directory.
 /// `kept` gets what binds later requests to this configuration. If it has that of an earlier one, GeoIP databases

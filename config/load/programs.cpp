@@ -93,6 +93,7 @@ Diagnostics refusing_programs(const Diagnostics& problems) {
         using enum Diagnostic::Severity;
         const bool program = d.message.find(std::string(" cannot be run") + colon) != std::string::npos;
         if (d.severity == left_out) out.fault(d.place, d.message);
+        else if (d.severity == unsafe) out.unsafe(d.place, d.message);
         else if (d.severity == error || program) out.error(d.place, d.message);
         else out.warning(d.place, d.message);
     }

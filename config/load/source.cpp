@@ -231,6 +231,8 @@ void Source::review_joinable(const Name& name, Node::Member member, const std::s
     };
     std::map<std::string, std::string> of_objects;
     for (const Diagnostic& d : problems.all()) {
+        if (d.severity == Diagnostic::Severity::unsafe)
+            found_.unsafe(d.place.line != 0 ? d.place : member.key.place(), d.message);
         if (d.severity != Diagnostic::Severity::error) continue;
         if (d.place.line != 0) fault(d.place, d.message);
         else of_objects.try_emplace(d.place.file, d.message);
