@@ -1,4 +1,4 @@
-# For a version tag: tests, then publishes the Debian package, the image and the chart under the owner of this repository.
+# For a version tag: runs the tests and the gate, then publishes the Debian package, the image and the chart under the owner of this repository.
 name: Release
 
 on:
@@ -12,16 +12,15 @@ jobs:
   tests:
     uses: ./.github/workflows/tests.yml
 
-  # Runs no test: it compares tests/release.results with the sources.
-  results:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 10
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      - name: Check that every test program has passed
-        run: ./tests/run --release --check
+  gate:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]
+    uses: ./.github/workflows/run.yml
+    with:
+      options: --release --part ${{ matrix.part }}/12
+      minutes: 350
 
   package:
     runs-on: ubuntu-24.04
@@ -56,7 +55,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: [tests, results, package]
+    needs: [tests, gate, package]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:

@@ -15,9 +15,9 @@ import time
 from . import release
 from .parts import parse_part, part_of
 from .results import Phase, print_costs, summarize
-from .schedule import Schedule
-from .store import Store, all_records, failed_before, released_records, seed_of_today
-from .table import TIERS, Program, Row, campaign, for_release, read_table
+from .schedule import Schedule, longest_first
+from .store import Store, failed_before
+from .table import TIERS, Program, Row, campaign, for_release, read_table, seed_of_today
 
 WITH_VERDICT = ("release", "search")
 
@@ -48,17 +48,17 @@ def make_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="tests/run", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     modes = parser.add_mutually_exclusive_group()
     for mode, text in (("full", "the first tier with ASan and UBSan; adds lint and more third-party servers"),
-                       ("release", "the gate: its programs that have no pass for this tree; exits with 0 only if none is missing"),
+                       ("release", "the gate: its programs that have no pass for this version; exits with 0 only if none is missing"),
                        ("search", "the search for faults: its programs that have no pass for this version, on new seeds; takes hours"),
                        ("all", "the gate and the search, whether or not they have passed before")):
         modes.add_argument(f"--{mode}", dest="mode", action="store_const", const=mode, default="quick", help=text)
     parser.add_argument("--minutes", type=float, metavar="N", help="with --release or --search: start nothing after N minutes; the next run continues")
-    parser.add_argument("--check", action="store_true", help="with --release or --search: run nothing, and judge by tests/release.results")
     parser.add_argument("--campaign", action="store_true", help="only the programs that draw random events, on new seeds; counts for no release")
-    parser.add_argument("--seed", type=int, metavar="N", help="the first seed of the search or of --campaign; the default is made of today's date")
+    parser.add_argument("--seed", type=int, metavar="N",
+                        help="the first seed of the search or of --campaign, and the order of --search --minutes; the default is made of today's date")
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--only", action="append", default=[], metavar="NAME",
-                       help="only these programs, of any tier: names or patterns such as 'wire-*', separated by commas")
+                       help="only these programs, of any tier, even if they have passed: names or patterns such as 'wire-*', separated by commas")
     which.add_argument("--failed", action="store_true", help="only the programs that failed when they last ran")
     parser.add_argument("--part", type=parse_part, metavar="K/N", help="only the Kth of N parts, which take about equally long")
     return parser
@@ -70,12 +70,27 @@ def check_options(parser: argparse.ArgumentParser, options: argparse.Namespace) 
             parser.error(f"--{options.mode} excludes --campaign and --failed")
         if refusal := release.refusal(f"--{options.mode}"):
             parser.exit(2, f"tests/run: {refusal}\n")
-    elif options.check or options.minutes is not None:
-        parser.error("--check and --minutes need --release or --search")
+    elif options.minutes is not None:
+        parser.error("--minutes needs --release or --search")
     if options.seed is not None and not options.campaign and options.mode not in ("search", "all"):
         parser.error("--seed needs --search, --all or --campaign")
     if options.seed is not None and options.seed < 1:
         parser.error("--seed must be at least 1")
+
+
+def verdict(options: argparse.Namespace, rows: list[Row], store: Store, selected: list[Program]) -> bool:
+    """Covers the whole gate or search, or its part. Of the search, only a severe failure blocks the gate."""
+    if store.changed:
+        print(f"No verdict: {store.changed} changed during the run.\n0 passed, 1 failed, 0 skipped")
+        return False
+    programs, title = programs_of(rows, options.mode), "gate" if options.mode == "release" else "search"
+    if options.part:
+        return release.report(store, selected, f"This part of the {title}")
+    if options.mode == "release":
+        search = programs_of(rows, "search")
+        print(f"The search has passed {sum(release.has_passed(store, p) for p in search)} of its {len(search)} programs.")
+        programs += [program for program in search if store.record_of(program).outcome == "severe"]
+    return release.report(store, programs, f"The {title}")
 
 
 def main() -> int:
@@ -84,18 +99,16 @@ def main() -> int:
     parser = make_parser()
     options = parser.parse_args()
     check_options(parser, options)
-    rows, store = read_table(), Store(released_records() if options.check else all_records(), counts=not options.campaign)
-    programs = store.seeded(chosen(parser, options, rows), programs_of(rows, "search"), options.seed)
+    rows, store, seed = read_table(), Store(counts=options.mode in WITH_VERDICT), options.seed or seed_of_today()
+    programs = [store.seeded(program, seed) for program in chosen(parser, options, rows)]
     if options.campaign:
-        programs = campaign(programs, options.seed or seed_of_today())
+        programs = campaign(programs, seed)
         if not programs:
             parser.error("none of these programs takes a seed")
     if options.part:
         programs = part_of(programs, *options.part)
         if not programs:
             parser.error("this part has no program; use fewer parts")
-    if options.check:
-        return 0 if release.report({program: store.record_of(program) for program in for_release(rows)}, options.mode == "search") else 1
     if options.failed and not programs:
         print("No program has failed.\n0 passed, 0 failed, 0 skipped")
         return 0
@@ -104,8 +117,10 @@ def main() -> int:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda n, _: sys.exit(128 + n))
     if options.mode in WITH_VERDICT:
-        return 0 if release.Release(for_release(rows), store, origin, options.minutes).run(programs, options.mode == "search") else 1
-    schedule = Schedule(programs, origin, store.add, store.add_step)
+        due = [program for program in programs if options.only or release.is_due(store, program)]
+        release.Release(store, origin, options.minutes).run(due, seed if options.mode == "search" else None)
+        return 0 if verdict(options, rows, store, programs) else 1
+    schedule = Schedule(longest_first(programs), origin, store.add)
     schedule.phases["packages of the build"] = Phase(0, before, 0)
     schedule.run(in_phases=options.mode == "all")
     print_costs(schedule.results, schedule.phases, time.monotonic() - origin)

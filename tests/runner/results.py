@@ -21,13 +21,9 @@ class Result:
     ran: bool = True  # false: a step that it needs has failed
     first_failure: tuple[str, ...] = ()  # repeated in the summary, because the end of a long log is often all that is kept
 
-
-@dataclasses.dataclass
-class StepResult:
-    name: str
-    seconds: float
-    cpu: float
-    note: str = ""  # as in Result; empty if it has passed
+    @property
+    def outcome(self) -> str:
+        return "missing" if not self.ran else "severe" if self.severe else "failed" if self.failed else "skipped" if self.skipped else "passed"
 
 
 def judge(program: Program, output: str, failure: str, strict: bool) -> Result:

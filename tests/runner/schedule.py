@@ -11,7 +11,7 @@ from lab.world import PATIENCE
 
 from .builds import PACKAGE, Step, directory_of, needs_of, steps_for
 from .processes import LOW_PRIORITY, OWN_NETWORK, Child, can_isolate
-from .results import Phase, Result, StepResult, failures_in, first_failing_line, judge, minutes
+from .results import Phase, Result, failures_in, first_failing_line, judge, minutes
 from .severity import severe_failure
 from .table import ROOT, Program
 
@@ -43,6 +43,10 @@ def phase_of(program: Program) -> str:
     return "alone" if "alone" in program.flags else "computing" if "cpu" in program.flags else "labs"
 
 
+def longest_first(programs: list[Program]) -> list[Program]:
+    return sorted(programs, key=lambda p: -p.seconds)
+
+
 def has_room(program: Program, running: list[Program], isolated: bool) -> bool:
     """Programs that only compute have a low priority, and are counted apart from the labs."""
     if "alone" in map(phase_of, (program, *running)):
@@ -54,24 +58,19 @@ def has_room(program: Program, running: list[Program], isolated: bool) -> bool:
 
 
 class Schedule:
-    def __init__(self, programs: list[Program], origin: float, keep: Callable[[Result], None], keep_step: Callable[[StepResult], None]) -> None:
-        """`origin`: when the run began, by time.monotonic(). `keep` and `keep_step` get each result when its program or step ends."""
-        self._keep, self._keep_step = keep, keep_step
+    def __init__(self, programs: list[Program], origin: float, keep: Callable[[Result], None]) -> None:
+        """`programs` start in their order. `origin`: when the run began, by time.monotonic(). `keep` gets each result when its program ends."""
+        self._keep = keep
         self.origin = origin
         self.results: list[Result] = []
         self.phases: dict[str, Phase] = {}
         self._steps = steps_for(programs)
-        self._programs = sorted(programs, key=lambda p: -p.seconds)
+        self._programs = list(programs)
         self._running: dict[Child, Step | Program] = {}
         self._done: set[str] = set()
         self._broken: set[str] = set()
         self._isolated = False
         self._said = time.monotonic()
-
-    def skip_steps(self) -> None:
-        """For programs whose packages and builds are ready."""
-        self._done, self._steps = {step.name for step in self._steps}, []
-        self._isolated = can_isolate()
 
     def run(self, in_phases: bool = False, has_time: Callable[[], bool] = lambda: True) -> None:
         """With `in_phases`, the builds and each of PHASES end before the next begins. When the time is over, nothing more starts."""
@@ -140,9 +139,9 @@ class Schedule:
     def _step_ended(self, step: Step, child: Child) -> None:
         self._count(step.name, child)
         (self._broken if child.failure else self._done).add(step.name)
-        self._keep_step(StepResult(step.name, child.seconds, child.cpu, self._keep_failure(child, child.failure) if child.failure else ""))
         self._say(f"{'FAILED' if child.failure else 'done':7} {step.name} ({child.seconds:.0f} s, CPU {child.cpu:.0f} s)")
         if child.failure:
+            child.keep_log()
             self._show(child, [line for line in child.output().splitlines() if re.search("error:|FAILED|ERROR", line)][:20])
         elif step.name == "packages":
             self._isolated = can_isolate()

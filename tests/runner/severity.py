@@ -1,4 +1,4 @@
-"""Recognizes severe failures, which no later pass makes up for."""
+"""Recognizes severe failures, which block a release even if the search finds them."""
 
 import re
 

@@ -1,6 +1,7 @@
 """Reads tests/programs.table, whose head explains the columns."""
 
 import dataclasses
+import datetime
 import pathlib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -55,6 +56,10 @@ class Row:
 
 def _words(field: str) -> tuple[str, ...]:
     return () if field == "-" else tuple(field.split(","))
+
+
+def seed_of_today() -> int:
+    return int(datetime.date.today().strftime("%Y%m%d")) * 10_000  # leaves 10,000 seeds for each day
 
 
 def campaign(programs: list[Program], seed: int) -> list[Program]:
