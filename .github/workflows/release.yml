@@ -33,7 +33,7 @@ jobs:
           apt-get -q update
           apt-get -q -y install --no-install-recommends ca-certificates git
           git config --system --add safe.directory '*'
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # build-deb clones the checkout
           persist-credentials: false
@@ -48,7 +48,7 @@ jobs:
           packaging/install-packages build package
           mkdir dist
           packaging/build-deb dist
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: package
           path: dist/*.deb
@@ -64,10 +64,10 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: package
           path: dist

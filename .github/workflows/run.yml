@@ -33,12 +33,12 @@ jobs:
           apt-get -q update
           apt-get -q -y install --no-install-recommends ca-certificates git
           git config --system --add safe.directory '*'
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # lint and the upgrade tests read earlier commits
           persist-credentials: false
       # For the programs that Debian does not have.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
           generate-run-shell: false
@@ -58,7 +58,7 @@ jobs:
         env:
           OPTIONS: ${{ inputs.options }}
         run: echo "name=logs-$GITHUB_RUN_ATTEMPT$OPTIONS" | tr ' /' '--' >> "$GITHUB_OUTPUT"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: ${{ steps.logs.outputs.name }}
