@@ -88,21 +88,3 @@ install_symlink('ansible', pointing_to: '../../../fairway/ansible', install_dir:
 foreach folder, place : {'examples': 'examples', 'recipes': 'recipes', 'runbooks': 'examples/runbook'}
   install_symlink(folder, pointing_to: '..' / place, install_dir: doc / 'packaging')
 endforeach
-# Names of pages that other people's files and notes may hold.
-pages = {
-  '1-from-zero': 'getting-started',
-  '2-ttl-and-thresholds': 'checks',
-  '3-failover-times': 'traffic',
-  '4-drills': 'drills',
-  '5-runbook': 'runbook',
-  '6-reports': 'checks',
-}
-foreach name, page : pages
-  install_symlink(name + '.md', pointing_to: '../docs' / page + '.md', install_dir: doc / 'guide')
-endforeach
-install_symlink('README.md', pointing_to: '../README.md', install_dir: doc / 'guide')
-# A stub for each removed page. Reading their list as an input makes Meson configure again when it changes.
-stubs = [python, '-B', files('manual/stubs.py')]
-foreach name : run_command(stubs, check: true).stdout().split()
-  configure_file(input: 'manual/moved.txt', output: name, command: stubs + [name], capture: true, install_dir: doc / 'docs')
-endforeach

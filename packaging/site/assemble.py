@@ -16,10 +16,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 DOCS = ROOT / "docs"
 INDEX = DOCS / "README.md"
-sys.path += [str(ROOT / "tests" / "packaging"), str(ROOT / "packaging" / "manual")]
+sys.path += [str(ROOT / "tests" / "packaging")]
 from links import is_external, resolved  # noqa: E402
 from markdown_pages import Page  # noqa: E402
-from stubs import stubs  # noqa: E402
 
 IMAGES = (".png", ".svg")
 LANGUAGES = {".yaml": "yaml", ".yml": "yaml", ".sh": "sh", ".js": "javascript"}
@@ -58,8 +57,7 @@ def markdown_of(path: pathlib.Path) -> str:
 def assemble(source: pathlib.Path) -> None:
     """Also writes links.json, which has for each page the address in the site of each of its links."""
     listed = {INDEX} | {DOCS / file for pages in parts().values() for _, file in pages}
-    former = {DOCS / name: text for name, text in stubs().items()}
-    paths = [*sorted(DOCS.rglob("*.md")), *former]
+    paths = sorted(DOCS.rglob("*.md"))
     addresses: dict[str, dict[str, str]] = {}
     for path in paths:
         name = name_of(path)
@@ -68,8 +66,8 @@ def assemble(source: pathlib.Path) -> None:
         if path.suffix in IMAGES:
             shutil.copyfile(path, file)
             continue
-        page = Page(path / "index" if path.is_dir() else path, former.get(path) or markdown_of(path))
-        searched = path not in former and (path.is_relative_to(DOCS) or path.name == "README.md")
+        page = Page(path / "index" if path.is_dir() else path, markdown_of(path))
+        searched = path.is_relative_to(DOCS) or path.name == "README.md"
         file.write_text(("" if path in listed else ORPHAN if searched else UNINDEXED) + page.text + (sidebar() if path == INDEX else ""))
         addresses[name] = {}
         for _, link in page.links():

@@ -75,15 +75,14 @@ def _(site: Site) -> None:
     equal([path for path in site.root.rglob("*.css") if re.search(r"""url\(["']?(https?:)?//""", path.read_text())], [], "remote fonts or images")
 
 
-@story("headings have the anchors of the Markdown files, and removed pages have their stubs")
+@story("headings have the anchors of the Markdown files")
 def _(site: Site) -> None:
     for path in ROOT.glob("docs/*.md"):
         built = site.pages[site.root / f"{'index' if path.stem == 'README' else path.stem}.html"]
         equal(Page(path).anchors() - built.anchors, set(), f"anchors that {path.name} has lost")
-    check("when-a-node-abstains" in site.pages[site.root / "pair.html"].anchors, "the stub of pair.md")
 
 
-@story("opened from files in a browser, the search leads to the section that answers a question, and never to a stub")
+@story("opened from files in a browser, the search leads to the section that answers a question")
 def _(site: Site) -> None:
     browser = Chromium(site.lab)
 
@@ -92,7 +91,6 @@ def _(site: Site) -> None:
         return browser.js('[...document.querySelectorAll("#results a")].map((a) => a.getAttribute("href"))')
     for query, section in QUESTIONS.items():
         check(section in (best := found(query)[:3]), f"{query}: found {best}")
-    equal([link for link in found("when a node abstains") if link.startswith("pair.html")], [], "stubs")
     equal(found("") + found("the") + found("<xyzzy>"), [], "results without a match")
 
 

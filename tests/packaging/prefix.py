@@ -11,7 +11,7 @@ import shlex
 import shutil
 
 from links import broken_links
-from markdown_pages import Page, project_pages
+from markdown_pages import project_pages
 from packages import ROOT, Fairwayd, check, check_installed_hooks, equal, run, story, tell
 
 CONFIG = """
@@ -87,8 +87,7 @@ def _(world):
     for file in ("lib/sysusers.d/fairway.conf", "lib/tmpfiles.d/fairway.conf", "share/fairway/fairway.yaml", "share/man/man8/fairwayd.8",
                  "share/doc/fairway/examples/fairwayd.socket", "share/doc/fairway/docs/getting-started.md",
                  "share/doc/fairway/docs/images/status-page.png", "share/doc/fairway/SECURITY.md",
-                 "share/doc/fairway/docs/rules.md", "share/doc/fairway/docs/receivers.md", "share/doc/fairway/docs/pair.md",
-                 "share/doc/fairway/guide/1-from-zero.md", "share/doc/fairway/guide/README.md", "share/doc/fairway/packaging/recipes/README.md"):
+                 "share/doc/fairway/packaging/recipes/README.md"):
         check((world.prefix / file).exists(), file)
     run(world.programs["fairwayd"], "--config", world.prefix / "share/fairway/fairway.yaml", "--check")
     root = pathlib.Path(world.fairway.home) / "root"
@@ -108,8 +107,7 @@ def _(world):
 @story("the links of the installed manual resolve")
 def _(world):
     manual = world.prefix / "share/doc/fairway"
-    check("when-a-node-abstains" in Page(manual / "docs/pair.md").anchors(), "the stub of pair.md has the section that alarms have linked to")
-    equal(list(broken_links(manual, [page for page in project_pages(manual) if not page.path.is_symlink()])), [], "broken links")
+    equal(list(broken_links(manual, project_pages(manual))), [], "broken links")
 
 
 tell(World)
