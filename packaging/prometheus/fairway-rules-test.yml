@@ -115,7 +115,7 @@ tests:
       - {series: 'fairway_transitions_total{instance="ns1", change="plan_changed"}', values: "0x60 1x60"}
       - {series: 'fairway_publish_seconds_count{instance="ns1"}', values: "0x60 1x60"}
       - {series: 'fairway_publish_seconds_bucket{instance="ns1", le="0.5"}', values: "0x60 1x60"}
-      - {series: 'fairway_endpoint_lag_seconds{instance="ns1", service="shop", datacenter="west"}', values: "1x120"}
+      - {series: 'fairway_check_lag_seconds{instance="ns1", service="shop", datacenter="west", check="db"}', values: "1x120"}
       - {series: 'fairway_notifications_failed_total{instance="ns1", via="webhook", host="chat"}', values: "0x60 1+0x60"}
       - {series: 'fairway_notifications_sent_total{instance="ns1", via="webhook", host="chat"}', values: "0+1x120"}
     alert_rule_test:
@@ -237,7 +237,7 @@ tests:
   - name: "the rpo in peacetime: a standby that falls behind"
     interval: 15s
     input_series:
-      - {series: 'fairway_endpoint_lag_seconds{instance="ns1", service="shop", datacenter="west"}', values: "1x10 90x40"}
+      - {series: 'fairway_check_lag_seconds{instance="ns1", service="shop", datacenter="west", check="db"}', values: "1x10 90x40"}
       - {series: 'fairway_service_objectives_missed{instance="ns1", service="shop"}', values: "0x10 1x40"}
     alert_rule_test:
       - {eval_time: 5m, alertname: FairwayObjectivesMissed, exp_alerts: []}

@@ -117,13 +117,13 @@ def _(lab: Lab) -> None:
     equal(decisions.removed_services(served, removed, inputs), ["old.x"], "the removed services")
 
 
-@story("a change is refused if its verification fails or breaks off, but not if the version lacks it")
+@story("a change is refused if its verification fails or breaks off, but not if none was requested")
 def _(lab: Lab) -> None:
     finding = {"service": "shop", "datacenter": "east", "check": "web", "target": "192.0.2.21:443", "error": "refused"}
-    for result, expected in (("passed", ""), ("unsupported", ""), ("failed", "192.0.2.21:443: refused"), ("error", "busy"), ("no_daemon", "busy")):
+    for result, expected in (("passed", ""), ("failed", "192.0.2.21:443: refused"), ("error", "busy"), ("no_daemon", "busy")):
         found = decisions.verification_refusal({"verification": {"result": result, "error": "busy", "failures": [finding]}})
         check(expected in found and bool(found) == bool(expected), f"{result}: {found!r}")
-    equal((decisions.verification_refusal(report()), len(decisions.verification_warnings(report()))), ("", 1), "an older fairwayctl")
+    equal(decisions.verification_refusal(report()), "", "without a verification")
 
 
 @story("a finding is printed with the fields that it has, and only one about a service prolongs the watch")

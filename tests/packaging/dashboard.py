@@ -43,10 +43,9 @@ def _(lab: Lab) -> None:
     evaluate_in_cluster(lab, series, [query(FAILING_COUNT, ".*", {"{}": 2}), query(FAILING, ".*", {'{service="shop"}': 1, '{service="forced"}': 1})])
 
 
-@story("no clients fail only if a name server says so, which 0.4.0 cannot")
+@story("the count of failing services is 0 when none fails")
 def _(lab: Lab) -> None:
     evaluate_in_cluster(lab, {'fairway_service_failing{service="shop"}': 0}, [query(FAILING_COUNT, ".*", {"{}": 0})])
-    evaluate_in_cluster(lab, {'fairway_build_info{version="0.4.0"}': 1}, [query(FAILING_COUNT, ".*", {})])
 
 
 @story("a service without a healthy datacenter counts as 0")

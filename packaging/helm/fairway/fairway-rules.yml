@@ -206,14 +206,13 @@ groups:
 
   - name: fairway-redundancy
     rules:
-      # Above max_lag a promotion needs approval. A check without it, and an older version, are compared with ten seconds.
+      # Above max_lag a promotion needs approval. A check without it is compared with ten seconds.
       - alert: FairwayStandbyLag
         expr: |
           max without (check) (
             fairway_check_lag_seconds > fairway_check_max_lag_seconds
             or (fairway_check_lag_seconds > 10 unless fairway_check_max_lag_seconds)
           )
-          or (fairway_endpoint_lag_seconds > 10 unless ignoring (check) fairway_check_lag_seconds)
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -41,8 +41,7 @@ def command(*words: str, timeout: float = TIMEOUT) -> None:
 
 
 def check_config(file: pathlib.Path = DIRECTORY / MAIN, program: str = PROGRAM, wrapper: tuple[str, ...] = (), verify: bool = False) -> Json:
-    """`verify` is ignored if the program lacks that option."""
-    options = ["--verify"] if verify and "--verify" in attempt(program, "check-config", "--help").stdout else []
+    options = ["--verify"] if verify else []
     result = attempt(*wrapper, *WITH_SOCKET, program, "--json", "check-config", *options, str(file), timeout=VERIFY_TIMEOUT if options else TIMEOUT)
     report = _document(result.stdout)
     if "accepted" not in report:
@@ -51,9 +50,6 @@ def check_config(file: pathlib.Path = DIRECTORY / MAIN, program: str = PROGRAM, 
 
 
 def send_test_page() -> Json:
-    """Empty if the program lacks that command."""
-    if attempt(PROGRAM, "help", "test-page").returncode == 2:
-        return {}
     result = attempt(*WITH_SOCKET, PROGRAM, "--json", "test-page", timeout=TIMEOUT)
     report = _document(result.stdout)
     if "result" not in report:

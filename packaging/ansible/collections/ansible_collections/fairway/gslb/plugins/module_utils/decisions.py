@@ -54,10 +54,6 @@ def refusal(report: Json, *, force: bool, is_new: bool, is_upgraded: bool = Fals
     return ""
 
 
-def _verification(report: Json) -> Json:
-    return report.get("verification") or {"result": "unsupported"}
-
-
 def _finding(finding: Json) -> str:
     """Any field but the error may be empty, as for a whole service, a section or an Alertmanager."""
     place = " in ".join(filter(None, (finding["service"], finding["datacenter"])))
@@ -71,7 +67,7 @@ def _listed(findings: list[Json]) -> str:
 
 
 def is_verified(report: Json) -> bool:
-    return _verification(report)["result"] == "passed"
+    return (report.get("verification") or {}).get("result") == "passed"
 
 
 def have_targets_passed(report: Json) -> bool:
@@ -80,8 +76,9 @@ def have_targets_passed(report: Json) -> bool:
 
 
 def verification_refusal(report: Json) -> str:
-    verification = _verification(report)
-    if verification["result"] in ("passed", "unsupported"):
+    """The report has no verification if none was requested."""
+    verification = report.get("verification")
+    if not verification or is_verified(report):
         return ""
     if verification["result"] == "failed":
         reasons = f"The change would break what works now: {_listed(verification['failures'])}."
@@ -90,8 +87,6 @@ def verification_refusal(report: Json) -> str:
 
 
 def verification_warnings(report: Json) -> list[str]:
-    if not is_verified(report):
-        return ["The change is not verified, because the running version lacks `check-config --verify`."]
     titles = {("warnings", True): "These targets fail: ", ("warnings", False): "",
               ("unverified", True): "These targets are not verified: ", ("unverified", False): "These changes are not verified: "}
     return [f"{title}{_listed(findings)}." for (key, of_check), title in titles.items()

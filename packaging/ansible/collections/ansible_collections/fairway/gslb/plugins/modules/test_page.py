@@ -20,9 +20,6 @@ def send(module: Any) -> dict[str, Any]:
     if module.check_mode:
         return {}
     report = daemon.send_test_page()
-    if not report:
-        module.warn("The pager is not tested, because this version lacks `fairwayctl test-page`.")
-        return {}
     details = " | ".join(f"{entry['host']}: {entry['detail'].rstrip('.')}" for entry in report["alertmanagers"] if entry["result"] != "delivered")
     if report["result"] == "failed":
         raise Failure(f"The test page has failed: {details}.")
