@@ -21,13 +21,15 @@ def first(pattern: str, file: str) -> str:
 RELEASE = first(r"^  version: '(.*)'", "meson.build")
 
 
-@story("the chart, the changelog, the upgrade notes and the security policy name the release")
+@story("the chart, the changelog and the security policy name the release, and the upgrade steps the previous one")
 def _(lab: Lab) -> None:
     chart = "packaging/helm/fairway/Chart.yaml"
     for pattern, file in ((r"^version: (.*)", chart), (r'^appVersion: "(.*)"', chart), (r"^## ([0-9.]+)", "CHANGELOG.md"),
-                          (r"^### Version ([0-9.]+)", "docs/upgrading.md"), (r"^\| ([0-9.]+) \|", "SECURITY.md"),
+                          (r"^\| ([0-9.]+) \|", "SECURITY.md"),
                           (r"docker build --tag \S+:([0-9.]+)", "docs/kubernetes-deployment.md")):
         equal(first(pattern, file), RELEASE, file)
+    previous = RELEASE if first(r"^## (\S+)", "CHANGELOG.md") == "Unreleased" else EARLIER[-1].partition("+")[0]
+    equal(first(r"^## Steps from (.*)", "docs/upgrading.md"), previous, "docs/upgrading.md")
 
 
 @story("apt takes the package for an upgrade of each earlier release")

@@ -76,7 +76,7 @@ def have_targets_passed(report: Json) -> bool:
 
 
 def verification_refusal(report: Json) -> str:
-    """The report has no verification if none was requested."""
+    """The report has no verification if none was requested, or if the files are refused."""
     verification = report.get("verification")
     if not verification or is_verified(report):
         return ""
