@@ -39,7 +39,12 @@ agent_path() { PATH=$PATH:/usr/sbin type -P "${agent_program[$1]}"; }   # NUMBER
 
 # ---- Options
 
-read_options() { LC_ALL=C sed -e $'1s/^\xef\xbb\xbf//' -e $'s/\r$//' "${agent_options[$1]}" 2>/dev/null; } # NUMBER
+# On a failure it prints the problem instead.
+read_options() { # NUMBER
+    local file=${agent_options[$1]}
+    ! fairway_not_text "$file" || return 1
+    LC_ALL=C sed -e $'1s/^\xef\xbb\xbf//' -e $'s/\r$//' "$file" 2>/dev/null || { echo "$(id -un) cannot read $file"; return 1; }
+}
 
 # Prints the options as the agents' library reads them, sorted, and without those that cannot select a machine. An account can.
 effective_options() { # NUMBER
@@ -90,7 +95,7 @@ describe_ambiguity() { # NUMBER
 run_agent() { # NUMBER ACTION SECONDS
     local program options
     program=$(agent_path "$1") || { agent_output="it is not installed"; return 1; }
-    options=$(read_options "$1") || { agent_output="$(id -un) cannot read ${agent_options[$1]}"; return 1; }
+    options=$(read_options "$1") || { agent_output=$options; return 1; }
     agent_output=$(PYTHONWARNINGS=ignore run_guarded "$3" 0 fairway_exec "$program" < <(printf '%s\naction=%s\n' "$options" "$2" 2>/dev/null))
 }
 

@@ -4,12 +4,12 @@
 # An agent has this long before the next one of its machine starts, too.
 HEAD_START_SECONDS=5
 
-# The kernel cannot run a script whose first line ends with CR LF.
+# The kernel cannot run a script whose first line ends with CR LF, or that begins with the byte order mark of UTF-16.
 is_program() {
     local first=''
     [[ $1 == /* && -f $1 && -x $1 ]] || return 1
     [[ ! -r $1 ]] || LC_ALL=C IFS= read -r -n 256 first <"$1" || true
-    [[ $first != '#!'*$'\r' ]]
+    [[ $first != '#!'*$'\r' && $first != $'\xff\xfe'* && $first != $'\xfe\xff'* ]]
 }
 
 # Succeeds if there is a cut_off to run. Otherwise $lack is the reason.
@@ -17,7 +17,7 @@ has_cut_off() {
     ! declare -F cut_off >/dev/null || return 0
     lack="$configuration has no cut_off"
     [[ $cut_off ]] || return 1
-    lack="cut_off in $configuration is $cut_off, which is not the absolute path of an executable file, or has CR LF line ends"
+    lack="cut_off in $configuration is $cut_off, which is not the absolute path of an executable file, or has CR LF line ends, or is in UTF-16"
     is_program "$cut_off"
 }
 
@@ -30,7 +30,7 @@ cut_off_is_usable() {
     local first_word=$'^[^{]*\\{ *\n *(/[-+./_[:alnum:]]+)[ ;\n]'
     has_cut_off || return 1
     [[ $(fairway_exec declare -f cut_off) =~ $first_word ]] && ! is_program "${BASH_REMATCH[1]}" || return 0
-    lack="cut_off in $configuration runs ${BASH_REMATCH[1]}, which is not an executable file, or has CR LF line ends"
+    lack="cut_off in $configuration runs ${BASH_REMATCH[1]}, which is not an executable file, or has CR LF line ends, or is in UTF-16"
     return 1
 }
 

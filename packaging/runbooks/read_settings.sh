@@ -30,10 +30,17 @@ fairway_exec() { # COMMAND...
     exit "$?"
 }
 
+# Prints the problem of a regular file that is not text, and otherwise fails.
+fairway_not_text() { # FILE
+    [[ -f $1 && -r $1 ]] && LC_ALL=C IFS= read -r -d '' _ <"$1" || return 1
+    echo "$1 has NUL bytes, so it is in UTF-16 or is not text: save it as UTF-8"
+}
+
 remote=() cut_off='' fairway_agents=() fairway_file=$configuration
 # How many database machines a site has, if it is more than one.
 declare -A machine_count=()
 [[ -r $configuration ]] || fail "cannot read $configuration: create it from sites.conf"
+! fairway_problem=$(fairway_not_text "$configuration") || fail "$fairway_problem"
 fairway_own_functions=$(declare -f fail refuse without_passwords report_target check_token)
 fairway_earlier_names=$'\n'$(compgen -A function)$'\n'
 
