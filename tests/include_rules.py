@@ -4,6 +4,7 @@
 The two tables are the rule; ARCHITECTURE.md draws the picture. A breach is printed as file:line with the rule it breaks.
 """
 
+import argparse
 import pathlib
 import re
 import subprocess
@@ -198,6 +199,7 @@ def breaches(root):
 
 
 def main():
+    argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
     root = pathlib.Path(__file__).resolve().parents[1]
     found, seen = breaches(root)
     print("\n".join(found))

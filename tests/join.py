@@ -5,9 +5,9 @@ Test sources share nothing but headers, and many use the same local names, which
 they instantiate the templates of those headers once, which takes a third of the time.
 """
 
+import argparse
 import pathlib
 import re
-import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 
@@ -20,4 +20,6 @@ def joined(sources: list[pathlib.Path]) -> str:
 
 
 if __name__ == "__main__":
-    print(joined([pathlib.Path(name).resolve() for name in sys.argv[1:]]))
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("sources", nargs="*", type=pathlib.Path, metavar="SOURCE")
+    print(joined([source.resolve() for source in parser.parse_args().sources]))

@@ -1,6 +1,14 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # What the hooks of all products share. Each common.sh sources it after setting $configuration and the defaults of its settings.
 
+# The comment at the top of each hook is its help.
+if [[ " $* " == *' --help '* || " $* " == *' -h '* ]]; then
+    echo "Usage: FAIRWAY_FROM=DATACENTER FAIRWAY_TO=DATACENTER ${0##*/}"
+    sed -n '1d; /^#/!q; /^# shellcheck/d; s/^# \{0,1\}//p' "$0"
+    echo "The settings are in $configuration."
+    exit 0
+fi
+
 # Clients repeat statements and URLs in their errors, and the output of a hook reaches the pager's vendor.
 without_passwords() { # TEXT
     [[ ${1,,} =~ password|pwd=|:// ]] || { printf '%s\n' "$1"; return 0; }

@@ -72,7 +72,10 @@ class Timings:
 
 
 def tell(setup=None):
-    """Runs the stories of this file in one Lab and exits: 0 if all passed."""
+    """Runs the stories of this file in one Lab and exits: 0 if all passed. With --help it only describes them."""
+    if "--help" in sys.argv[1:]:
+        print(f"usage: {sys.argv[0]}", sys.modules["__main__"].__doc__, "\n".join(f"* {name}" for name, _, _ in _stories), sep="\n\n")
+        _exit(0)
     passed, failed, skipped = 0, [], []
     with Lab() as lab:
         world = None

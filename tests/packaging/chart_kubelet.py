@@ -15,6 +15,10 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+if "--help" in sys.argv[1:]:  # before the imports, which need further packages
+    print(f"usage: {sys.argv[0]}\n\n{__doc__}")
+    sys.exit()
+
 import yaml
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))

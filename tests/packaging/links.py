@@ -1,9 +1,7 @@
 #!/usr/bin/python3
-"""Checks every relative link, anchor and image in the Markdown files, and that docs/README.md lists every page. Needs no build.
+"""Checks every relative link, anchor and image in the Markdown files, and that docs/README.md lists every page. Needs no build."""
 
-    links.py [FILE...]    with files, reports only the problems in those
-"""
-
+import argparse
 import os
 import pathlib
 import re
@@ -64,8 +62,11 @@ def check_the_checker() -> None:
 
 
 def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("files", nargs="*", metavar="FILE", help="report only the problems in these files")
+    files = parser.parse_args().files
     check_the_checker()
-    wanted = {str(pathlib.Path(file).resolve().relative_to(ROOT)) for file in sys.argv[1:]}
+    wanted = {str(pathlib.Path(file).resolve().relative_to(ROOT)) for file in files}
     found = [problem for problem in problems(ROOT) if not wanted or problem.partition(":")[0] in wanted]
     print("\n".join(found) or "All links resolve.")
     return 1 if found else 0

@@ -8,6 +8,7 @@ names, locations and addresses of the machines.
 docs/by-hand.md must suffice on its own: it prints the steps and the main files of two deployments, and runs those steps in their order.
 """
 
+import argparse
 import pathlib
 import re
 import sys
@@ -99,6 +100,7 @@ def check_the_checker() -> None:
 
 
 def main() -> int:
+    argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
     check_the_checker()
     found = [*problems(ROOT), *by_hand_problems(Page(ROOT / "docs/by-hand.md"))]
     print("\n".join(found) or "Every listing equals its file.")

@@ -1,5 +1,8 @@
 #!/bin/bash
 # The hooks of a DRBD resource, on a name server. Exit status 113 is a refusal.
+#
+#     FAIRWAY_STEP=HOOK FAIRWAY_FROM=DATACENTER FAIRWAY_TO=DATACENTER drbd-hook.sh
+case ${1:-} in -h | --help) exec sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$0" ;; esac
 set -eu
 declare -A host=([east]=10.1.0.7 [west]=10.2.0.7)
 power_off=/etc/fairway/power-off

@@ -1,5 +1,8 @@
 #!/bin/sh
 # The forced command of the hooks' key, on a DRBD machine. The resource has one volume and one peer.
+#
+#     SSH_ORIGINAL_COMMAND=STEP drbd-step.sh
+case ${1:-} in -h | --help) exec sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$0" ;; esac
 set -eu
 resource=shop device=/dev/drbd0 directory=/srv/shop unit=shop.service saved=/var/backups
 PATH=/usr/sbin:/usr/bin:/sbin:/bin

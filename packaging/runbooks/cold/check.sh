@@ -1,6 +1,7 @@
 #!/bin/bash
 # check.sh [--unless-port PORT] [SETTINGS]: the role of FAIRWAY_DATACENTER and the age of its copy, as JSON for a check of type exec.
 # Changes nothing.
+case ${1:-} in -h | --help) exec sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$0" ;; esac
 
 # With that option another check reports the role, and the primary's health does not depend on a login to its machine.
 reports_role=1

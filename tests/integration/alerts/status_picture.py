@@ -6,6 +6,7 @@
 Needs the packages chromium, fonts-dejavu-core, nginx, pngquant and postgresql. All servers listen on loopback.
 """
 
+import argparse
 import base64
 import subprocess
 
@@ -19,6 +20,7 @@ WIDTH, SERVICE_ROWS = 1200, 13
 
 
 def main() -> None:
+    argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
     with Lab() as lab:
         world = Evening(lab)
         fairway = world.fairway

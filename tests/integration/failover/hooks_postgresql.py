@@ -9,8 +9,13 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import threading
 import time
+
+if "--help" in sys.argv[1:]:  # before the imports, which need further packages
+    print(f"usage: {sys.argv[0]}\n\n{__doc__}")
+    sys.exit()
 
 from hooks_postgresql_world import AS_USER, BIN, USER, Server, World, Writer, run
 from lab import Process, Skip, check, equal, story, tell, wait_until

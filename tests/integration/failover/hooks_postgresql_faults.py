@@ -11,6 +11,10 @@ import shlex
 import sys
 from typing import Any, Callable
 
+if "--help" in sys.argv[1:]:  # before the imports, which need further packages
+    print(f"usage: {sys.argv[0]}\n\n{__doc__}")
+    sys.exit()
+
 from hooks_postgresql_world import BIN, Server, World, run
 from lab import Failure, check, equal, story, tell, wait_until
 from lab.failing_calls import FailingCalls

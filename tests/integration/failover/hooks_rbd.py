@@ -7,9 +7,14 @@ import contextlib
 import os
 import pwd
 import re
+import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
 from typing import Any
+
+if "--help" in sys.argv[1:]:  # before the imports, which need further packages
+    print(f"usage: {sys.argv[0]}\n\n{__doc__}")
+    sys.exit()
 
 import rados
 import rbd

@@ -4,6 +4,11 @@
 from __future__ import annotations
 
 import socket
+import sys
+
+if "--help" in sys.argv[1:]:  # before the imports, which need further packages
+    print(f"usage: {sys.argv[0]}\n\n{__doc__}")
+    sys.exit()
 
 from world import HEAD, Fairwayd, check, equal, story, tell, wait_until
 from stores_world import Sees, fact

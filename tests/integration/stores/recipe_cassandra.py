@@ -5,7 +5,12 @@ import itertools
 import json
 import logging
 import shlex
+import sys
 from typing import Any
+
+if "--help" in sys.argv[1:]:  # before the imports, which need further packages
+    print(f"usage: {sys.argv[0]}\n\n{__doc__}")
+    sys.exit()
 
 import yaml
 from cassandra import AlreadyExists, ConsistencyLevel, DriverException

@@ -4,9 +4,14 @@
 import itertools
 import shlex
 import shutil
+import sys
 import threading
 import time
 from typing import Any
+
+if "--help" in sys.argv[1:]:  # before the imports, which need further packages
+    print(f"usage: {sys.argv[0]}\n\n{__doc__}")
+    sys.exit()
 
 import yaml
 from confluent_kafka import Producer
