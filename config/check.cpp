@@ -163,13 +163,24 @@ void add_kind(KeyText& key, const PrometheusCheck& c) {
     add_tls(key, tls_settings);
 }
 
+/// Up to 0.6.0 a `ca` without a `mode` meant `prefer`, and an unchanged file keeps its keys.
+void add_mode(KeyText& key, SslMode mode, bool by_ca) {
+    key.add("tls", static_cast<std::uint64_t>(by_ca ? SslMode::prefer : mode));
+}
+
+bool has_tls_by_ca(const CheckKind& kind) {
+    const auto* postgres = std::get_if<PostgresCheck>(&kind);
+    const auto* mysql = std::get_if<MysqlCheck>(&kind);
+    return (postgres && postgres->tls_by_ca) || (mysql && mysql->tls_by_ca);
+}
+
 void add_kind(KeyText& key, const PostgresCheck& c) {
-    const auto& [user, dbname, password_file, tls, ca_file, write_test] = c;
+    const auto& [user, dbname, password_file, tls, ca_file, write_test, tls_by_ca] = c;
     if (write_test) key.add("write_test", std::uint64_t{1});
     key.add("user", user);
     key.add("dbname", dbname);
     key.add("password_file", password_file);
-    key.add("tls", static_cast<std::uint64_t>(tls));
+    add_mode(key, tls, tls_by_ca);
     key.add("ca", ca_file);
 }
 
@@ -185,11 +196,11 @@ void add_kind(KeyText& key, const Kind& c) {
 }
 
 void add_kind(KeyText& key, const MysqlCheck& c) {
-    const auto& [user, dbname, password_file, tls, ca_file, cert_file, key_file] = c;
+    const auto& [user, dbname, password_file, tls, ca_file, cert_file, key_file, tls_by_ca] = c;
     key.add("user", user);
     key.add("dbname", dbname);
     key.add("password_file", password_file);
-    key.add("tls", static_cast<std::uint64_t>(tls));
+    add_mode(key, tls, tls_by_ca);
     key.add("ca", ca_file);
     key.add("cert", cert_file);
     key.add("key", key_file);
@@ -431,6 +442,8 @@ std::string ProbeSpec::target_text() const {
 }
 
 std::string ProbeSpec::key() const { return key_of(*this); }
+
+std::string ProbeSpec::identity() const { return key() + (has_tls_by_ca(check->kind) ? " tls_by_ca" : ""); }
 
 std::uint64_t ProbeSpec::shared_name() const {
     constexpr std::string_view version =

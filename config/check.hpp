@@ -89,7 +89,7 @@ struct Asked {
 Asked asked_of(const CheckKind& kind, const std::string& service);
 
 /// One thing to look at: a check, where it is aimed, and who it pretends to ask for.
-/// Two specs with the same key are the same probe: it runs once and is shared (L6).
+/// Two specs with the same identity are the same probe: it runs once and is shared (L6).
 struct ProbeSpec {
     CheckPtr check;
     std::variant<IpAddress, std::string> target; ///< a numeric address, or a name the prober resolves
@@ -104,6 +104,9 @@ struct ProbeSpec {
     /// Type, parameters, address, port, Host and SNI as one comparable text. Never holds a secret
     /// (files are named, not read).
     std::string key() const;
+    /// The key, and the defaults that it omits to remain the key of earlier releases. Probes with the same
+    /// identity send the same. It is never stored.
+    std::string identity() const;
     /// What the nodes of a cluster call it among themselves: what is looked at, and what counts as a pass.
     /// Rhythm, files, accounts, ways there and settings that have their default value make no difference.
     std::uint64_t shared_name() const;

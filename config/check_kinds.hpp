@@ -137,6 +137,7 @@ struct PostgresCheck {
     Tls tls = Tls::prefer;
     std::string ca_file;
     bool write_test = false;
+    bool tls_by_ca = false; ///< `tls` is verify_ca because the file has a `ca` and no `mode`
     bool operator==(const PostgresCheck&) const = default;
 };
 
@@ -183,6 +184,7 @@ struct MysqlCheck {
     std::string ca_file;
     std::string cert_file; ///< our own certificate, PEM; empty is none
     std::string key_file;
+    bool tls_by_ca = false; ///< as in PostgresCheck
     bool operator==(const MysqlCheck&) const = default;
 };
 

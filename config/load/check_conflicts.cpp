@@ -72,8 +72,7 @@ void tls_conflicts(const Mapping& m, const Check& check) {
         asking && asking->url.starts_with("http:"))
         warn_at(m, "tls", "`tls` has no effect with a `url` that begins with http://. Use https://");
     const Node* said = tls->find("mode");
-    const bool sql = kind == "postgres" || kind == "mysql";
-    const std::string mode = said ? said->text : sql ? "prefer" : "verify-full";
+    const std::string mode = said ? said->text : "verify-ca"; // with a `ca`, no default verifies less
     // libpq verifies the chain in every mode once it has a CA file.
     const bool verifies = mode.starts_with("verify") || (kind == "postgres" && mode != "off");
     if (tls->find("ca") && !verifies)

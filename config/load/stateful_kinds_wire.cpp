@@ -8,14 +8,16 @@ namespace fairway::load {
 
 namespace {
 
-void read_mode(const Mapping& t, SslMode& mode, std::string& ca) {
-    t.choose("mode", mode,
+template<class Check> void read_mode(const Mapping& t, Check& c) {
+    c.tls_by_ca = t.has("ca") && !t.has("mode");
+    if (c.tls_by_ca) c.tls = SslMode::verify_ca;
+    t.choose("mode", c.tls,
              {{"off", SslMode::off},
               {"prefer", SslMode::prefer},
               {"require", SslMode::require},
               {"verify-ca", SslMode::verify_ca},
               {"verify-full", SslMode::verify_full}});
-    read_file(t, "ca", ca);
+    read_file(t, "ca", c.ca_file);
 }
 
 void refuse(const Mapping& t, std::string_view key, std::string_view kind) {
@@ -59,7 +61,7 @@ PostgresCheck read_postgres(const Mapping& m) {
     m.read("dbname", c.dbname);
     read_secret_file(m, "password_file", c.password_file);
     if (const auto t = m.section("tls", "mode")) {
-        read_mode(*t, c.tls, c.ca_file);
+        read_mode(*t, c);
         for (std::string_view key : {"cert", "key"}) refuse(*t, key, "postgres");
     }
     return c;
@@ -72,7 +74,7 @@ MysqlCheck read_mysql(const Mapping& m) {
     m.read("dbname", c.dbname);
     read_secret_file(m, "password_file", c.password_file);
     if (const auto t = m.section("tls", "mode")) {
-        read_mode(*t, c.tls, c.ca_file);
+        read_mode(*t, c);
         read_file(*t, "cert", c.cert_file);
         read_secret_file(*t, "key", c.key_file);
         refuse(*t, "expiry_warning", "mysql");

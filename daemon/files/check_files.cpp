@@ -49,7 +49,7 @@ TargetFingerprints::TargetFingerprints(const CheckFileStamps& stamps) {
 
 std::string TargetFingerprints::operator()(const ProbeSpec& spec) const {
     TextHash hash;
-    hash.add(spec.key());
+    hash.add(spec.identity());
     for (const std::string& file : files_read_by(*spec.check)) {
         const auto content = contents_.find(file);
         if (content == contents_.end()) return {};

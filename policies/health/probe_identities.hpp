@@ -1,4 +1,4 @@
-// Short substitutes for ProbeSpec::key(), for comparing thousands of probes that share a few checks.
+// Short substitutes for ProbeSpec::identity(), for comparing thousands of probes that share a few checks.
 #pragma once
 
 #include "config/check.hpp"
@@ -12,7 +12,7 @@ namespace fairway::policies {
 
 class ProbeIdentities {
   public:
-    /// Two results of one object are equal if and only if the keys of their probes are.
+    /// Two results of one object are equal if and only if the identities of their probes are.
     std::string of(const ProbeSpec& spec) {
         const auto& [check, target, port, host, sni, datacenter, stateful] = spec;
         const std::string address = spec.target_text();
@@ -24,7 +24,7 @@ class ProbeIdentities {
         return text;
     }
 
-    /// If true, the keys are equal. It formats nothing.
+    /// If true, the identities are equal. It formats nothing.
     bool same(const ProbeSpec& a, const ProbeSpec& b) {
         return std::tie(a.target, a.port, a.host, a.sni) == std::tie(b.target, b.port, b.host, b.sni) &&
                settings_of(a) == settings_of(b);
@@ -36,7 +36,7 @@ class ProbeIdentities {
         if (const auto known = by_check_.find(key); known != by_check_.end()) return known->second;
         const ProbeSpec untargeted{
             .check = spec.check, .datacenter = spec.datacenter, .stateful = spec.stateful};
-        return by_check_[key] = numbers_.try_emplace(untargeted.key(), numbers_.size()).first->second;
+        return by_check_[key] = numbers_.try_emplace(untargeted.identity(), numbers_.size()).first->second;
     }
 
     std::map<std::tuple<CheckPtr, std::string, bool>, std::size_t, std::less<>> by_check_;

@@ -41,7 +41,7 @@ TEST_CASE("a key without effect is named together with the key that is the cause
              {"type: redis, mode: cluster, max_lag: 1s", "`max_lag`", "`mode: server`"},
              {"type: redis, sni: a.test", "`sni`", "`tls`"},
              {"type: https, tls: {mode: require, ca: ca.pem}", "`tls.ca`", "`tls.mode: require`"},
-             {"type: mysql, tls: {ca: ca.pem}", "`tls.ca`", "`tls.mode: prefer`"},
+             {"type: mysql, tls: {mode: prefer, ca: ca.pem}", "`tls.ca`", "`tls.mode: prefer`"},
              {"type: prometheus, url: 'http://a.test', query: up, tls: verify-ca", "`tls`", "`url`"}}) {
         const std::string told = warnings("checks: {c: {" + keys + "}}\n");
         CHECK_MESSAGE((mentions(told, one) && mentions(told, other)), keys, told);
