@@ -122,7 +122,7 @@ std::span<const AlarmKind> alarm_kinds() {
      {{C::database_unreadable}}, {{C::database_readable}}},
     {A::incomplete_check, "incomplete_check", warning, {},
      "A stateful check works, but cannot test all that it should: a listed topic is missing, no topic is visible, or the write test"
-     " keeps failing with an error that other sessions may not get.",
+     " keeps failing with an error that other sessions may not get. Or a `mysql` check logs in only while the server caches its account.",
      "Correct the check, or the privileges of its user."},
     {A::partial_failure, "partial_failure", critical, outage | never_muted,
      "The application is unhealthy in the datacenter of the primary. Traffic stays there.",

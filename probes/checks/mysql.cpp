@@ -484,6 +484,15 @@ Task<Finding> converse(MysqlSession& session, Look at) {
     co_return judge(std::move(said));
 }
 
+/// A server that restarts forgets the account, and then demands the password.
+void warn_of_cached_login(Finding& found) {
+    if (found.outcome != Outcome::pass) return;
+    found.reason = Reason::bad_response;
+    found.detail = std::string("its account uses caching_sha2_password, so the login will fail after a "
+                               "restart of the server: ") +
+                   mysql_tls_advice;
+}
+
 } // namespace
 
 constinit const AnswerTable mysql_answers{"mysql", mysql_known};
@@ -497,6 +506,7 @@ Task<Finding> look(const MysqlCheck& check, Look at) {
     if (opened.reason != Reason::ok) co_return of_answer(opened);
     Task<Finding> talking = converse(session, at);
     Finding found = co_await talking;
+    if (session.rests_on_cache()) warn_of_cached_login(found);
     found = beside_certificate(std::move(found), session.certificate_ends(), TlsSettings{}, at.loop());
     if (found.outcome != Outcome::fail) session.leave();
     co_return found;

@@ -120,11 +120,14 @@ Task<MysqlAnswer> MysqlSession::prove(std::string plugin, std::string nonce) {
         const char kind = p.empty() ? '\x7f' : p.front();
         std::string reply;
         if (kind == '\0') co_return a; // OK
-        if (kind == '\1' && p.size() == 2 && p[1] == proof_known) continue;
+        if (kind == '\1' && p.size() == 2 && p[1] == proof_known) {
+            cached_ = true;
+            continue;
+        }
         if (kind == '\1' && p.size() == 2 && p[1] == public_key_wanted) {
-            if (!tls_)
+            if (!tls_ || check_.tls == SslMode::prefer)
                 co_return failed(Reason::auth_failure,
-                                 "this account, of " + plugin + ", needs TLS to log in");
+                                 plugin + " demands the password, which needs TLS: " + mysql_tls_advice);
             reply = password_ + '\0';
         } else if (kind == '\xfe' && !switched) {
             switched = true; // "AuthSwitchRequest"

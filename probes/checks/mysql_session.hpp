@@ -14,6 +14,9 @@
 
 namespace fairway::probes {
 
+/// What lets a check send its password, which caching_sha2_password demands unless the account is cached.
+inline constexpr const char* mysql_tls_advice = "add `tls: {ca: FILE}` to the check, or `tls: require`";
+
 struct MysqlAnswer {
     Reason reason = Reason::ok; ///< other than ok: there are no rows
     unsigned code = 0;          ///< the server's error code, which says more than `reason`; 0: none
@@ -30,6 +33,8 @@ class MysqlSession {
     Task<MysqlAnswer> open();
     Task<MysqlAnswer> ask(std::string sql); ///< only once open
     std::optional<WallTime> certificate_ends() const; ///< of one that is verified
+    /// Under `prefer`, the login has succeeded only because the server had cached the account.
+    bool rests_on_cache() const { return cached_ && check_.tls == SslMode::prefer; }
     /// Tells the server that it is over, so that it counts no aborted client; waited for by at.tools.closing.
     void leave();
 
@@ -47,7 +52,7 @@ class MysqlSession {
     MysqlPackets packets_;
     MysqlPacket last_;      ///< what read() has read
     std::size_t heard_ = 0; ///< bytes of the answer
-    bool tls_ = false, greeted_ = false;
+    bool tls_ = false, greeted_ = false, cached_ = false;
 };
 
 } // namespace fairway::probes
