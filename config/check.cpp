@@ -348,7 +348,8 @@ std::string key_of(const ProbeSpec& probe) {
     // target_text() writes `target` and `port`, which is the check's port where it has one.
     const auto& [check, target, port, host, sni, datacenter, stateful] = probe;
     const auto& [name, kind, check_port, timing, requirements, watch, source, proxy, all_addresses,
-                 proxy_protocol, any_role, max_failure_rate] = *check; // `any_role` changes no probe
+                 proxy_protocol, any_role, max_failure_rate, withholds_password] = *check;
+    // `any_role` changes no probe, and identity() writes `withholds_password`.
     KeyText key;
     key.add("target", probe.target_text());
     key.add("host", host);
@@ -415,6 +416,30 @@ bool depends_on_tier(const CheckKind& kind) {
            std::holds_alternative<ExecCheck>(kind);
 }
 
+bool sends_readable_password(const CheckKind& kind) {
+    const auto exposes = [](const auto& login) { return !login.password_file.empty() && !login.tls; };
+    return std::visit(Overloaded{[&](const RedisCheck& c) { return exposes(c); },
+                                 [&](const CassandraCheck& c) { return exposes(c); },
+                                 [&](const RabbitmqCheck& c) { return exposes(c.api); },
+                                 [&](const EtcdCheck& c) { return exposes(c.api); },
+                                 [&](const KafkaCheck& c) {
+                                     return c.mechanism == KafkaCheck::Mechanism::plain && exposes(c);
+                                 },
+                                 [](const auto&) { return false; }},
+                      kind);
+}
+
+CheckKind without_login(CheckKind kind) {
+    const auto clear = [](auto& login) { login.user = login.password_file = ""; };
+    std::visit(
+        [&](auto& k) {
+            if constexpr (requires { k.api; }) clear(k.api);
+            else if constexpr (requires { k.password_file; }) clear(k);
+        },
+        kind);
+    return kind;
+}
+
 Asked asked_of(const CheckKind& kind, const std::string& name) {
     const std::string service = name_below(name);
     const auto name_in = [](const std::string& host) { return host.substr(0, host.find(':')); };
@@ -443,7 +468,10 @@ std::string ProbeSpec::target_text() const {
 
 std::string ProbeSpec::key() const { return key_of(*this); }
 
-std::string ProbeSpec::identity() const { return key() + (has_tls_by_ca(check->kind) ? " tls_by_ca" : ""); }
+std::string ProbeSpec::identity() const {
+    return key() + (has_tls_by_ca(check->kind) ? " tls_by_ca" : "") +
+           (check->withholds_password ? " withholds_password" : "");
+}
 
 std::uint64_t ProbeSpec::shared_name() const {
     constexpr std::string_view version =

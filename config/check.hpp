@@ -59,6 +59,8 @@ struct Check {
     bool proxy_protocol = false; ///< begin as a proxy does that stands in front of the target
     bool any_role = false;       ///< it says `role: any`: the service also works beside a standby
     std::optional<double> max_failure_rate{}; ///< 0 to 1 (L2a)
+    /// The password would be readable, and the file has not chosen that: the probes do not log in.
+    bool withholds_password = false;
     bool operator==(const Check&) const = default;
 };
 using CheckPtr = std::shared_ptr<const Check>;
@@ -80,6 +82,11 @@ bool needs_primary(const Check& check);
 
 /// Kinds of both tiers whose answers may be about our account, certificate or question.
 bool depends_on_tier(const CheckKind& kind);
+
+/// Whether the login of this kind puts the password itself on a connection without TLS.
+bool sends_readable_password(const CheckKind& kind);
+/// The same settings without a user and a password.
+CheckKind without_login(CheckKind kind);
 
 /// Whom a look pretends to ask for.
 struct Asked {

@@ -65,14 +65,14 @@ void reuse_conflicts(const Mapping& m, const Check& check) {
 void tls_conflicts(const Mapping& m, const Check& check) {
     const Node* tls = m.get("tls");
     const std::string_view kind = kind_name(check.kind);
-    if (!tls && m.has("sni") && kind != "https" && kind != "tls")
+    const Node* said = tls && !tls->is_scalar() ? tls->find("mode") : tls;
+    const std::string mode = said ? said->text : "verify-ca"; // with a `ca`, no default verifies less
+    if ((!tls || mode == "off") && m.has("sni") && kind != "https" && kind != "tls")
         warn_at(m, "sni", "`sni` has no effect without `tls`. Add `tls: verify-full`");
     if (!tls) return;
     if (const auto* asking = std::get_if<PrometheusCheck>(&check.kind);
         asking && asking->url.starts_with("http:"))
         warn_at(m, "tls", "`tls` has no effect with a `url` that begins with http://. Use https://");
-    const Node* said = tls->find("mode");
-    const std::string mode = said ? said->text : "verify-ca"; // with a `ca`, no default verifies less
     // libpq verifies the chain in every mode once it has a CA file.
     const bool verifies = mode.starts_with("verify") || (kind == "postgres" && mode != "off");
     if (tls->find("ca") && !verifies)

@@ -15,19 +15,32 @@
 
 namespace fairway::load {
 
+namespace {
+
+void read_tls_section(const Mapping& t, TlsSettings& tls) {
+    t.choose("mode", tls.verify,
+             {{"verify-full", TlsSettings::Verify::full},
+              {"verify-ca", TlsSettings::Verify::ca},
+              {"require", TlsSettings::Verify::none}});
+    read_file(t, "ca", tls.ca_file);
+    read_file(t, "cert", tls.cert_file);
+    read_secret_file(t, "key", tls.key_file);
+    t.read("expiry_warning", tls.expiry_warning);
+    if (t.has("cert") != t.has("key"))
+        t.problems().error(t.place(), "`cert` and `key` of `tls` only make sense together");
+}
+
+} // namespace
+
 void read_tls(const Mapping& m, TlsSettings& tls) {
+    if (const auto t = m.section("tls", "mode")) read_tls_section(*t, tls);
+}
+
+bool read_optional_tls(const Mapping& m, TlsSettings& tls) {
     const auto t = m.section("tls", "mode");
-    if (!t) return;
-    t->choose("mode", tls.verify,
-              {{"verify-full", TlsSettings::Verify::full},
-               {"verify-ca", TlsSettings::Verify::ca},
-               {"require", TlsSettings::Verify::none}});
-    read_file(*t, "ca", tls.ca_file);
-    read_file(*t, "cert", tls.cert_file);
-    read_secret_file(*t, "key", tls.key_file);
-    t->read("expiry_warning", tls.expiry_warning);
-    if (t->has("cert") != t->has("key"))
-        m.problems().error(t->place(), "`cert` and `key` of `tls` only make sense together");
+    if (!t || (t->has("mode") && t->get("mode")->text == "off")) return false;
+    read_tls_section(*t, tls);
+    return true;
 }
 
 void read_asked_name(const Mapping& m, std::string_view key, std::string& out) {

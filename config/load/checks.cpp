@@ -49,6 +49,17 @@ void read_requirements(const Mapping& m, Requirements& r) {
     m.choose("require", r.of, {{"any", Of::any}, {"majority", Of::majority}, {"all", Of::all}});
 }
 
+/// Whatever listens at the address of a target would receive the password.
+void review_password(const Mapping& m, Check& check) {
+    check.withholds_password = !m.has("tls") && sends_readable_password(check.kind);
+    if (!check.withholds_password) return;
+    m.problems().unsafe(
+        m.place_of("password_file"),
+        "this " + std::string(kind_name(check.kind)) +
+            " check would send its password in clear text. If the server has TLS, add `tls: verify-full` or "
+            "`tls: {ca: FILE}`. To accept clear text, add `tls: off`");
+}
+
 /// For a check in place that has no name: "http/1", "http:8080", and "http:8080/2" for another with that
 /// port. No name that a user gives has such a sign. One that says the same is the same check.
 std::string name_for(Check check, Binding& b) {
@@ -89,6 +100,7 @@ NamedCheck& add_check(const Mapping& m, const std::string& said, const Place& pl
         read_requirements(m, check->requirements);
         check->any_role = m.has("role") && !check->requirements.role;
         if (b.problems.errors() == before) review_conflicts(m, *check);
+        if (b.problems.errors() == before) review_password(m, *check);
         bool untested = false;
         if (m.read("untested", untested) && untested)
             b.problems.warning(place, "the check `" + said +

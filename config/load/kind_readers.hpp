@@ -12,6 +12,8 @@ bool read_kind(const Mapping& m, CheckKind& kind);
 
 /// `tls`, of kinds that speak TLS from the first byte.
 void read_tls(const Mapping& m, TlsSettings& tls);
+/// The same of kinds that also work without TLS. False: there is no `tls`, or it is `off`.
+bool read_optional_tls(const Mapping& m, TlsSettings& tls);
 /// A name that a target is asked for; one outside of ASCII in the form that servers know.
 void read_asked_name(const Mapping& m, std::string_view key, std::string& out);
 /// RFC 6901.
@@ -22,8 +24,7 @@ bool read_comparison(const Node& n, std::string_view path, Comparison& out, Diag
 /// `sni` and `tls`, of kinds for which TLS is optional.
 template<class Kind> void read_session(const Mapping& m, Kind& c) {
     read_asked_name(m, "sni", c.sni);
-    c.tls = m.has("tls");
-    read_tls(m, c.tls_settings);
+    c.tls = read_optional_tls(m, c.tls_settings);
 }
 
 // stateful_kinds_http.cpp: products that are asked by their own HTTP interface; facts in any other's answer

@@ -89,12 +89,18 @@ constexpr Key checks_keys[] = {
     {"checks.*.sni", text, "the value of `host`",
      "The server name that is sent (SNI) and verified in TLS. Database checks default to the name or address "
      "of the target; `postgres` and `mysql` always use that."},
-    {"checks.*.tls", mapping, "",
+    {"checks.*.tls", mapping,
+     "`verify-full` for https, tls and an https `url`; `prefer` for postgres and mysql; otherwise `off`",
      "TLS settings for `https`, `tls`, `grpc`, `prometheus` and all database checks. A single word sets "
      "`mode`."},
-    Key{"checks.*.tls.mode", word, "`verify-full`; for postgres and mysql `prefer`",
+    Key{"checks.*.tls.mode", word,
+        "`verify-full`; for postgres and mysql `verify-ca` with a `ca`, otherwise `prefer`",
         "Whether TLS is used and how the certificate is verified, like `sslmode` in PostgreSQL: `require` "
-        "only encrypts, `verify-ca` also verifies the chain, and `verify-full` also the name."}
+        "only encrypts, `verify-ca` also verifies the chain, and `verify-full` also the name. `off` is for "
+        "`grpc` and database checks, and `prefer` for `postgres` and `mysql`. Unless `postgres` verifies the "
+        "certificate, libpq sends the password to any server that asks for it in clear text, under `prefer` "
+        "also without TLS. `mysql` never sends it under `prefer`, so an account with `caching_sha2_password` "
+        "needs `ca` or `require`."}
         .one_of("off | prefer | require | verify-ca | verify-full"),
     {"checks.*.tls.ca", path, "the system's CAs", "The CAs to trust for the target's certificate (PEM)."},
     {"checks.*.tls.cert", path, "",
@@ -130,7 +136,10 @@ constexpr Key checks_keys[] = {
     {"checks.*.write_test", boolean, "false",
      "`postgres`: whether a primary has to write a temporary table every 30 s. After an error that would "
      "affect every writer, such as a full disk, it cannot commit."},
-    {"checks.*.password_file", path, "", "A file whose first line is the password for the database login."},
+    {"checks.*.password_file", path, "",
+     "A file whose first line is the password for the database login. `redis`, `etcd`, `rabbitmq`, "
+     "`cassandra`, and `kafka` with `mechanism: plain` send the password itself, so they also need the key "
+     "`tls`. `tls: off` accepts clear text."},
     Key{"checks.*.mode", word, "server",
         "`redis`: whether the target is a single server, a Sentinel or a node of a Redis Cluster."}
         .one_of("server | sentinel | cluster"),

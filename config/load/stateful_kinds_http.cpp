@@ -67,8 +67,7 @@ std::vector<FactRule> read_facts(const Mapping& m) {
 
 ApiAccess read_api(const Mapping& m) {
     ApiAccess api;
-    api.tls = m.has("tls");
-    read_tls(m, api.tls_settings);
+    api.tls = read_optional_tls(m, api.tls_settings);
     read_asked_name(m, "sni", api.sni);
     if (!api.tls && m.has("sni")) m.problems().error(m.place_of("sni"), "`sni` only makes sense with `tls`");
     return api;

@@ -78,11 +78,21 @@ Task<Finding> of_store(Task<Finding> looking, const CheckKind& kind) {
     co_return of_store(std::move(found), kind);
 }
 
+Task<Finding> look_without_login(Look at) {
+    const CheckKind kind = without_login(at.spec.check->kind);
+    Task<Finding> looking = std::visit([&](const auto& k) { return look(k, at); }, kind);
+    Finding found = co_await looking;
+    if (found.reason == Reason::auth_failure)
+        found.detail = printable("the password is not sent until the check has `tls`; " + found.detail);
+    co_return found;
+}
+
 } // namespace
 
 constinit const AnswerTable both_tiers_answers{"http, https, tls, dns, grpc and exec", tier_known};
 
 Task<Finding> look(Look at) {
+    if (at.spec.check->withholds_password) return look_without_login(at);
     const CheckKind& kind = at.spec.check->kind;
     Task<Finding> looking = std::visit([&](const auto& k) { return look(k, at); }, kind);
     if (at.spec.stateful && depends_on_tier(kind)) return of_store(std::move(looking), kind);
