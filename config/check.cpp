@@ -168,15 +168,9 @@ void add_mode(KeyText& key, SslMode mode, bool by_ca) {
     key.add("tls", static_cast<std::uint64_t>(by_ca ? SslMode::prefer : mode));
 }
 
-bool has_tls_by_ca(const CheckKind& kind) {
-    const auto* postgres = std::get_if<PostgresCheck>(&kind);
-    const auto* mysql = std::get_if<MysqlCheck>(&kind);
-    return (postgres && postgres->tls_by_ca) || (mysql && mysql->tls_by_ca);
-}
-
 void add_kind(KeyText& key, const PostgresCheck& c) {
     const auto& [user, dbname, password_file, tls, ca_file, write_test, tls_by_ca] = c;
-    if (write_test) key.add("write_test", std::uint64_t{1});
+    if (write_test.value_or(false)) key.add("write_test", std::uint64_t{1});
     key.add("user", user);
     key.add("dbname", dbname);
     key.add("password_file", password_file);
@@ -346,7 +340,7 @@ KindTraits kind_traits(const CheckKind& kind) {
 
 std::string key_of(const ProbeSpec& probe) {
     // target_text() writes `target` and `port`, which is the check's port where it has one.
-    const auto& [check, target, port, host, sni, datacenter, stateful] = probe;
+    const auto& [check, target, port, host, sni, datacenter, stateful, followed] = probe;
     const auto& [name, kind, check_port, timing, requirements, watch, source, proxy, all_addresses,
                  proxy_protocol, any_role, max_failure_rate, withholds_password] = *check;
     // `any_role` changes no probe, and identity() writes `withholds_password`.
@@ -469,8 +463,13 @@ std::string ProbeSpec::target_text() const {
 std::string ProbeSpec::key() const { return key_of(*this); }
 
 std::string ProbeSpec::identity() const {
-    return key() + (has_tls_by_ca(check->kind) ? " tls_by_ca" : "") +
-           (check->withholds_password ? " withholds_password" : "");
+    const auto* postgres = std::get_if<PostgresCheck>(&check->kind);
+    const auto* mysql = std::get_if<MysqlCheck>(&check->kind);
+    std::string text = key();
+    if ((postgres && postgres->tls_by_ca) || (mysql && mysql->tls_by_ca)) text += " tls_by_ca";
+    if (postgres && postgres->write_test == false) text += " write_test=0";
+    if (check->withholds_password) text += " withholds_password";
+    return text;
 }
 
 std::uint64_t ProbeSpec::shared_name() const {

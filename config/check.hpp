@@ -107,6 +107,9 @@ struct ProbeSpec {
                             ///< where the look itself is told it (exec, prometheus)
     bool stateful = false;  ///< asked for the stateful tier, where an answer may speak about us (L1a); part of
                             ///< the key only where the kind has such answers and serves both tiers
+    /// A service follows the primary that this probe finds, so its commits are tested by default. It is no
+    /// part of the identity: a service without `follow` shares the probe.
+    bool followed = false;
 
     /// Type, parameters, address, port, Host and SNI as one comparable text. Never holds a secret
     /// (files are named, not read).

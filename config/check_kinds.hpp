@@ -136,7 +136,7 @@ struct PostgresCheck {
     std::string password_file; ///< its first line is the password; empty: none
     Tls tls = Tls::prefer;
     std::string ca_file;
-    bool write_test = false;
+    std::optional<bool> write_test{}; ///< unset: where ProbeSpec::followed is true
     bool tls_by_ca = false; ///< `tls` is verify_ca because the file has a `ca` and no `mode`
     bool operator==(const PostgresCheck&) const = default;
 };

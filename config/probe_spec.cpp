@@ -31,6 +31,7 @@ ProbeSpec spec(const Model& model, const Service& s, const Endpoint& e, CheckInd
     auto [host, sni] = asked_at(s, e, c, check->kind);
     p.host = std::move(host);
     p.sni = std::move(sni);
+    p.followed = s.follows_primary() && s.stateful && names_check(*s.stateful, c);
     return p;
 }
 

@@ -96,6 +96,7 @@ struct Facts {
     bool awaits_all = false;      ///< it needs each of its standbys for that, and never falls back by itself
     unsigned standbys = 0;        ///< connected to a primary, if it reports them
     std::string cannot_commit;    ///< why a primary that is not read-only completes no write; empty: it does
+    bool commits_untested = false; ///< the account may not run the default test that finds a full disk
     bool paused = false;          ///< its manager (Patroni) is in maintenance mode
     bool stopping = false;        ///< it admits no new session, and open ones may still write
     std::optional<std::uint64_t> applied; ///< how much of `position` a standby has applied

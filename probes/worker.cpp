@@ -241,7 +241,10 @@ void ProbeWorker::ProbeThread::assign(const std::vector<Assignment>& wanted) {
     // Two passes keep the short-lived entries of `newcomers_` off the pages that the monitors occupy.
     std::vector<const Assignment*> added;
     for (const Assignment& a : wanted) {
-        if (members_.contains(a.member)) continue; // an id stands for one spec: it keeps its rhythm
+        if (const auto known = members_.find(a.member); known != members_.end()) {
+            known->second.spec.followed = a.spec.followed;
+            continue; // an id stands for one identity: it keeps its rhythm
+        }
         take(a);
         added.push_back(&a);
     }

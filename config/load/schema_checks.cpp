@@ -133,9 +133,10 @@ constexpr Key checks_keys[] = {
      "`postgres`, `mysql`, `redis`, `etcd`, `rabbitmq`, `cassandra`, `kafka`: the user name to log in with."},
     {"checks.*.dbname", text, "`postgres` for postgres, none for mysql",
      "`postgres`, `mysql`: the database to connect to."},
-    {"checks.*.write_test", boolean, "false",
+    {"checks.*.write_test", boolean, "`true` for a service with `follow: primary`, otherwise `false`",
      "`postgres`: whether a primary has to write a temporary table every 30 s. After an error that would "
-     "affect every writer, such as a full disk, it cannot commit."},
+     "affect every writer, such as a full disk, it cannot commit. If the account may not create the table, "
+     "`fairwayctl status` notes that, and an explicit `true` raises `incomplete_check`."},
     {"checks.*.password_file", path, "",
      "A file whose first line is the password for the database login. `redis`, `etcd`, `rabbitmq`, "
      "`cassandra`, and `kafka` with `mechanism: plain` send the password itself, so they also need the key "

@@ -321,6 +321,18 @@ static void show_preflight_warnings(Context& c, const std::vector<JsonValue>& se
     note_omitted(c, omitted, "preflight warning");
 }
 
+/// One line for each primary, however many services follow it.
+static void show_untested_commits(Context& c, const std::vector<JsonValue>& services) {
+    std::vector<std::string> lines;
+    for (const JsonValue& s : services) {
+        std::string line = s.text("untested_commits");
+        if (!line.empty() && std::ranges::count(lines, line) == 0) lines.push_back(std::move(line));
+    }
+    const std::size_t omitted = shorten(c, lines, most_notes);
+    for (const std::string& line : lines) c.terminal.paragraph(line);
+    note_omitted(c, omitted, "such database");
+}
+
 void show_automatic_failovers(Context& c, const JsonValue& report, bool chosen, const StatedFaults& stated) {
     const auto requested = requested_services(c, report);
     std::map<std::string, std::vector<std::string>> ready; // by the node of a pair that would fail over
@@ -345,6 +357,7 @@ void show_automatic_failovers(Context& c, const JsonValue& report, bool chosen, 
                              (names.size() > most_notes ? counted(names.size(), "service") : listed(names)) +
                              " is ready." + (node.empty() ? "" : " " + node + " would run it."));
     show_preflight_warnings(c, requested);
+    show_untested_commits(c, requested);
 }
 
 void show_ignored(Context& c, const JsonValue& report) {

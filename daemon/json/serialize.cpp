@@ -203,6 +203,7 @@ void write(JsonWriter& out, const ServiceReport& s, Now now) {
     out.close(']')
         .field("switch", shown(s.running))
         .field("rejoin_progress", s.rejoin_progress)
+        .field("untested_commits", s.untested_commits)
         .field("switch_node", s.running_on)
         .field("last_switch", last_switch(s.last_switch))
         .field("preflights", preflights(s.preflights, now))

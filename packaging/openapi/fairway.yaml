@@ -655,6 +655,7 @@ components:
         endpoints: {type: array, items: {$ref: "#/components/schemas/Endpoint"}}
         switch: {$ref: "#/components/schemas/Switch"}
         switch_node: {type: string, description: the node that runs this switch; empty for this node}
+        untested_commits: {type: string, description: why a full disk of the primary would go unseen; empty unless the check lacks a privilege}
         rejoin_progress: {type: string, description: the newest progress that a rejoin hook running on this node has reported}
         last_switch:
           type: object

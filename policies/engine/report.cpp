@@ -19,6 +19,7 @@
 #include "policies/service/overrides/overrides.hpp"
 #include "policies/service/overrides/rules.hpp"
 #include "policies/service/overrides/rulings.hpp"
+#include "policies/service/runbook/commits.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/refusals.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -233,6 +234,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     if (r.state == ServiceStatus::switching) r.state_detail = step_text(*s.running);
     if (s.history.last) r.last_switch = *s.history.last;
     if (s.rejoin_hook.running) r.rejoin_progress = s.rejoin_hook.progress;
+    r.untested_commits = untested_commits(s, c);
     r.switch_held = held_switch(s, c) != nullptr;
     r.preflights = preflight_reports(s, c);
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);

@@ -142,6 +142,7 @@ class Binder {
         auto [it, fresh] =
             slots_.try_emplace(identities_.of(spec), static_cast<MemberSlot>(result_.probes.size()));
         if (fresh) result_.probes.push_back(std::move(spec));
+        else result_.probes[it->second].followed |= spec.followed;
         return it->second;
     }
 

@@ -178,6 +178,7 @@ struct ServiceReport {
     bool rejoins = false;          ///< it has a rejoin hook
     bool switch_held = false;      ///< A freeze keeps a switch that needs no approval from continuing.
     std::string rejoin_progress{}; ///< as a running rejoin hook has reported it
+    std::string untested_commits{}; ///< why a full disk of the primary would go unseen
     std::string running_on{}; ///< the other name server that has it; empty: this one
     std::optional<SwitchEnd> last_switch{};
     std::vector<PreflightReport> preflights{};

@@ -137,16 +137,20 @@ to fail over.
 
 ## A primary that cannot commit
 
-A primary can pass its check and still complete no write. Only `write_test` writes. Otherwise Fairway knows what a server shows to a reader.
+A primary can pass its check and still complete no write. Only `write_test` writes, by default for a service with `follow: primary`.
+Otherwise Fairway knows what a server shows to a reader.
 
 | check | reported | not observable |
 |---|---|---|
-| `postgres` | Read-only mode. Fewer synchronous standbys are connected than `synchronous_standby_names` requires. A commit has waited for a standby for more than 5 s. The last two need `pg_monitor`. With `write_test: true`, a full data disk or quota, an I/O error, a read-only file system, or the stop before a wraparound of transaction IDs: every 30 s a second session creates a temporary table and rolls back, which needs the privilege `TEMPORARY`. (A full WAL disk stops the server.) | A full tablespace other than that of temporary tables. Read-only mode that is set only for the application's role or database. |
-| `patroni` | Nothing. Patroni's API does not show it: add a `postgres` check. | Waiting commits, read-only mode, a full disk. |
-| `mysql` | Read-only mode. With semi-synchronous replication: commits wait and none was acknowledged for more than 5 s, or too few replicas are connected and the timeout is a minute or more. | A full disk. A global read lock. |
+| `postgres` | Read-only mode. Fewer synchronous standbys are connected than `synchronous_standby_names` requires. A commit has waited for a standby for more than 5 s. The last two need `pg_monitor`. With `write_test`, a full data disk or quota, an I/O error, a read-only file system, or the stop before a wraparound of transaction IDs: every 30 s a second session creates a temporary table and rolls back, which needs the privilege `TEMPORARY`. (A full WAL disk stops the server.) | A full tablespace other than that of temporary tables. Read-only mode that is set only for the application's role or database. |
+| `patroni` | Nothing. Patroni's API does not show it: add a `postgres` check, as [the deployment](patroni.md#setup) does. | Waiting commits, read-only mode, a full disk. |
+| `mysql` | Read-only mode. With semi-synchronous replication: commits wait and none was acknowledged for more than 5 s, or too few replicas are connected and the timeout is a minute or more. With `follow: primary`, a commit that hangs for 10 s while no other completes, as on a full disk. This reads `SHOW PROCESSLIST`, which needs the privilege `PROCESS`. | A full disk while nobody writes, or while writes fail with an error. A global read lock. Hanging commits if the process list exceeds 1 MiB. |
 | `redis` | `MISCONF`, which includes a full disk. No replica satisfies `min-replicas-to-write`. `maxmemory` is reached with the policy `noeviction`. | Some replicas satisfy `min-replicas-to-write`, but too few. A `volatile-*` policy has no key left to evict. `CLIENT PAUSE WRITE`. |
 
 A wait is measured from the first probe that sees it.
+
+If the account lacks `TEMPORARY` or `PROCESS`, `fairwayctl status` notes that a full disk would go unseen. With an explicit
+`write_test: true`, that raises `incomplete_check` instead.
 
 Any other error of the write test, such as a refused connection or a timeout, may concern only Fairway's session. If it repeats, it raises
 `incomplete_check`, which blocks nothing. A quota and a read-only file system have no SQLSTATE of their own, so they count as such an error

@@ -500,12 +500,17 @@ constinit const AnswerTable mysql_answers{"mysql", mysql_known};
 Task<Finding> look(const MysqlCheck& check, Look at) {
     std::optional<std::string> password = password_in(check.password_file);
     if (!password) co_return because(Reason::internal, "cannot read " + check.password_file);
+    const Instant deadline = at.loop().now().mono + at.spec.check->timing.timeout * 3 / 4;
     MysqlSession session(check, std::move(*password), at);
     Task<MysqlAnswer> opening = session.open();
     const MysqlAnswer opened = co_await opening;
     if (opened.reason != Reason::ok) co_return of_answer(opened);
     Task<Finding> talking = converse(session, at);
     Finding found = co_await talking;
+    if (at.spec.followed && found.outcome == Outcome::pass && found.facts.role == Role::primary) {
+        Task<void> examining = at.tools.hung_commits.examine(session, at, deadline, found.facts);
+        co_await examining;
+    }
     if (session.rests_on_cache()) warn_of_cached_login(found);
     found = beside_certificate(std::move(found), session.certificate_ends(), TlsSettings{}, at.loop());
     if (found.outcome != Outcome::fail) session.leave();

@@ -52,10 +52,11 @@ void WriteTests::Test::note(const std::optional<PgAnswer>& answer) {
         if (answer) due = {}; // A server that is only slow has until the next regular test.
     } else if (!answer) {
         result.refusal = "it timed out";
+        result.forbidden = false;
     } else {
         result.refusal = answer->detail.empty() ? reason_with_id(answer->reason) : printable(answer->detail);
-        // A test that is not permitted could never end the failure.
-        if (answer->state.starts_with("42") || answer->state == "0A000") result.failure.clear();
+        result.forbidden = answer->state.starts_with("42") || answer->state == "0A000";
+        if (result.forbidden) result.failure.clear(); // Such a test could never end the failure.
     }
 }
 

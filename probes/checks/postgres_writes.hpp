@@ -13,6 +13,7 @@ class WriteTests {
     struct Result {
         std::string failure{}; ///< the server cannot write
         std::string refusal{}; ///< the test keeps failing for another cause, such as a missing privilege
+        bool forbidden = false; ///< that cause is a missing privilege, or a server without temporary tables
     };
 
     /// Tests the primary, unless that was done in the last 30 s, and returns the latest result. The first

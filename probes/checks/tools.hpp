@@ -5,6 +5,7 @@
 #include "probes/async/group.hpp"
 #include "probes/async/slots.hpp"
 #include "probes/checks/kafka_brokers.hpp"
+#include "probes/checks/mysql_commits.hpp"
 #include "probes/checks/postgres_writes.hpp"
 #include "probes/checks/waits.hpp"
 #include "probes/glue/curl.hpp"
@@ -72,6 +73,7 @@ struct Tools {
     Waits waits;
     KafkaBrokers kafka;
     WriteTests write_tests;
+    HungCommits hung_commits;
     TaskGroup closing; ///< connections that say goodbye after the look is over, programs that are being ended
 };
 

@@ -97,6 +97,21 @@ std::string commits_fail(const ServiceContext& c, EndpointIndex e) {
              : "";
 }
 
+std::string untested_commits(const ServiceState& s, const ServiceContext& c) {
+    std::string text;
+    if (!s.followed) return text;
+    c.each_stateful(s.followed->endpoint, [&](const MemberState& m) {
+        if (!m.health.last.facts->commits_untested) return;
+        const Check& check = *m.spec.check;
+        text = "A full disk of the primary " + m.spec.target_text() + " would go unseen, because the check " +
+               check.name +
+               (std::holds_alternative<MysqlCheck>(check.kind)
+                    ? " may not list the sessions. Grant PROCESS to its account."
+                    : " may not run the write test. Grant TEMPORARY on its database to its account.");
+    });
+    return text;
+}
+
 void watch_commits(Turn& t) {
     if (!t.s.start.served()) return;
     const auto place = seat(t.s, t.c);
