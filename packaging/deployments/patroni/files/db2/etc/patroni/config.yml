@@ -20,6 +20,8 @@ postgresql:
     rewind: {username: replicator, password: REPLICATION_PASSWORD}
   pg_hba:
     - local all,replication      all                     peer
+    - host  postgres             fairway    10.1.0.53/32 scram-sha-256
+    - host  postgres             fairway    10.2.0.53/32 scram-sha-256
     - host  postgres,replication replicator 10.1.0.7/32  scram-sha-256
     - host  postgres,replication replicator 10.2.0.7/32  scram-sha-256
     - host  shop                 shop       10.1.0.20/32 scram-sha-256
