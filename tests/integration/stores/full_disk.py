@@ -3,16 +3,19 @@
 
 import contextlib
 import ctypes
+import shutil
 import subprocess
 
 from world import HEAD, SHOP, Fairwayd, Lab, check, equal, story, tell, wait_until
+from lab.pki import authority, issue
 from lab.postgres import Postgres
 
 CLONE_NEWNS = 0x20000
 CONFIG = HEAD + f"""
 checks:
-  db: {{type: postgres, port: $port, user: fairway, dbname: postgres, max_lag: 10s, write_test: true, timeout: 10s}}
+  db: {{type: postgres, port: $port, user: fairway, dbname: postgres, max_lag: 10s, timeout: 10s}}
 services:
+  a-reader.gtm.example.com: {{policy: weighted, stateful: db, endpoints: {{east: {{addresses: [$east]}}, west: {{addresses: [$west]}}}}}}
   {SHOP}:
     policy: {{type: active_passive, follow: primary}}
     stateful: db
@@ -37,13 +40,19 @@ class World:
         self.west = Postgres(lab, "west", west, port).start_standby(self.east)
         self.fairway = Fairwayd(lab, CONFIG, port=port, east=east, west=west).start()
 
+    def result(self) -> tuple[str, ...]:
+        """The outcome and the reason of the primary's latest probe."""
+        last = next(m["last"] for m in self.fairway.status()["members"] if m["datacenter"] == "east")
+        return (last["outcome"], last["reason"]) if last else ()
+
     def alarm(self, name: str) -> str:
         return next((alarm["text"] for alarm in self.fairway.status()["alarms"] if alarm["id"] == name), "")
 
 
-@story("a full disk raises cannot_commit, and starts no failover")
+@story("without `write_test` in the file, a full disk raises cannot_commit, and starts no failover")
 def _(world: World) -> None:
     wait_until("the primary has passed", lambda: all(m["passes"] >= 2 for m in world.fairway.status()["members"]), 30)
+    equal(len(world.fairway.status()["members"]), 2, "the probes, which the services with and without `follow` share")
     equal(world.alarm("cannot_commit") + world.alarm("incomplete_check"), "", "the alarms of a healthy primary")
     with contextlib.suppress(OSError), open(world.disk / "filler", "wb", buffering=0) as filler:
         while True:
@@ -60,13 +69,48 @@ def _(world: World) -> None:
     check(world.alarm("cannot_commit") != "" and "cannot-commit-over" not in world.fairway.log(), "the alarm has ended")
 
 
-@story("with room again the alarm ends, and a user without the privilege is a warning")
+@story("with room again the alarm ends, and a user without the privilege is a note, or a warning if the file asks for the test")
 def _(world: World) -> None:
     (world.disk / "filler").unlink()
     world.east.sql("REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC")
+    wait_until("the status has the note", lambda: "would go unseen" in world.fairway.ctl("status"), 60, every=1)
+    wait_until("the alarm ends", lambda: not world.alarm("cannot_commit"), 10)
+    equal(world.alarm("incomplete_check"), "", "the warning")
+    world.fairway.configure(CONFIG.replace("timeout: 10s", "write_test: true")).reload()
     text = wait_until("the warning is raised", lambda: world.alarm("incomplete_check"), 60, every=0.5)
     check("permission denied" in text, text)
-    wait_until("the alarm ends", lambda: not world.alarm("cannot_commit"), 10)
+
+
+@story("the test runs only while a service follows the primary, and not with `write_test: false`")
+def _(world: World) -> None:
+    def tests_after(config: str) -> int:
+        """Each test is denied, and so logged. No earlier result is remembered for this database."""
+        world.fairway.configure(config.replace("dbname: postgres", "dbname: other, interval: 200ms")).reload()
+        passes = world.fairway.status()["members"][0]["passes"]
+        wait_until("the check passes", lambda: world.fairway.status()["members"][0]["passes"] >= passes + 3, 15)
+        return int(world.east.process.log.read_text().count('temporary tables in database "other"'))
+
+    world.east.sql("CREATE DATABASE other")
+    world.east.sql("REVOKE TEMPORARY ON DATABASE other FROM PUBLIC")
+    equal(tests_after(CONFIG.replace("timeout: 10s", "write_test: false, timeout: 10s")), 0, "tests with `write_test: false`")
+    equal(tests_after(CONFIG[:CONFIG.index(f"  {SHOP}:")]), 0, "tests without `follow`")
+    check(tests_after(CONFIG) > 0, "a reload that adds `follow` starts the test")
+
+
+@story("a `ca` without a `mode` gives no password to a server that it does not vouch for")
+def _(world: World) -> None:
+    directory = world.fairway.home
+    authority(directory)
+    issue(directory, "foreign", by=None)
+    for name in ("foreign.pem", "foreign.key"):
+        shutil.chown(shutil.copy(directory / name, world.east.home), world.east.user)
+    for setting in ("ssl_cert_file = 'foreign.pem'", "ssl_key_file = 'foreign.key'", "ssl = on"):
+        world.east.sql(f"ALTER SYSTEM SET {setting}")
+    world.east.sql("SELECT pg_reload_conf()")
+    # The last two have the same stored key. Under `prefer`, libpq logs in again without TLS.
+    for tls, result in (("{ca: foreign.pem}", "pass"), ("{ca: ca.pem, mode: prefer}", "pass"), ("{ca: ca.pem}", "bad_certificate")):
+        world.fairway.configure(CONFIG.replace("timeout: 10s", f"tls: {tls}")).reload()
+        wait_until(f"the result with {tls} is {result}", lambda wanted=result: wanted in world.result(), 15)
 
 
 @story("probes whose query waits for a lock leave no sessions behind")

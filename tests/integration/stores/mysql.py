@@ -1,17 +1,21 @@
 #!/usr/bin/python3
 """The mysql check against MariaDB: a primary and a replica of it, by the account that the manual grants."""
 
+import contextlib
+import ctypes
 import re
 import socket
+import subprocess
 
 from world import HEAD, Fairwayd, check, equal, story, tell, wait_until
-from lab.mariadb import MariaDB, PASSWORD
+from lab.mariadb import MariaDB, PASSWORD, client
 from lab.pki import authority, issue
 
 CONFIG = HEAD + """
 checks:
   db:       {type: mysql, port: $port, password_file: pw, interval: 500ms, retest: 100ms, rise: 2, hold_down: 0s, max_lag: 3s}
   db_tls:   {type: mysql, port: $port, user: fairway_tls, password_file: pw, tls: {mode: verify-full, ca: ca.pem}, interval: 500ms}
+  db_ca:    {type: mysql, port: $port, password_file: pw, tls: {ca: other-ca.pem}, interval: 500ms}
   db_plain: {type: mysql, port: $port, user: fairway_tls, password_file: pw, tls: off, interval: 500ms}
   db_wrong: {type: mysql, port: $port, interval: 500ms}
   db_blind: {type: mysql, port: $port, user: fairway_blind, password_file: pw, interval: 500ms}
@@ -23,11 +27,13 @@ services:
     endpoints: {east: {addresses: [$east]}, west: {addresses: [$west]}}
   reads.gtm.example.com: {policy: weighted, stateful: db, endpoints: {east: {addresses: [$east]}, west: {addresses: [$west]}}}
   tls.gtm.example.com:   {policy: weighted, stateful: db_tls, endpoints: {east: {addresses: [$east]}}}
+  ca.gtm.example.com:    {policy: weighted, stateful: db_ca, endpoints: {east: {addresses: [$east]}}}
   plain.gtm.example.com: {policy: weighted, stateful: db_plain, endpoints: {east: {addresses: [$east]}}}
   wrong.gtm.example.com: {policy: weighted, stateful: db_wrong, endpoints: {east: {addresses: [$east]}}}
   blind.gtm.example.com: {policy: weighted, stateful: db_blind, endpoints: {east: {addresses: [$east]}}}
   none.gtm.example.com:  {policy: weighted, stateful: db_none, endpoints: {east: {addresses: [$east]}}}
 """
+CLONE_NEWNS = 0x20000
 SHOP, READS = "shop.gtm.example.com", "reads.gtm.example.com"
 
 
@@ -40,6 +46,12 @@ def certificates(directory, address):
 
 class World:
     def __init__(self, lab):
+        check(ctypes.CDLL(None).unshare(CLONE_NEWNS) == 0, "this test needs a mount namespace, so that its mount ends with it")
+        subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+        self.disk = lab.directory / "east"
+        self.disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=96m,mode=755", "none", self.disk], check=True)
+        lab.at_close.append(lambda: subprocess.run(["umount", "--lazy", self.disk], check=False))
         addresses = [lab.address(1), lab.address(2)]
         port = lab.free_port(*addresses)
         self.east, self.west = (MariaDB(lab, name, address, port, number + 1)
@@ -50,6 +62,7 @@ class World:
         self.fairway = Fairwayd(lab, CONFIG, east=self.east.address, west=self.west.address, port=port)
         (self.fairway.home / "pw").write_text(PASSWORD + "\n")
         (self.fairway.home / "ca.pem").symlink_to(lab.directory / "ca.pem")
+        authority(self.fairway.home, "other-ca")
         self.fairway.start()
 
     def seen(self, name, database=None):
@@ -134,6 +147,7 @@ def _(world):
 @story("TLS, passwords and privileges: what a server refuses has its own reason")
 def _(world):
     world.sees("db_tls", "pass", "expiring_certificate", "role=primary")  # in ten days
+    world.sees("db_ca", "unknown", "bad_certificate")
     world.sees("db_plain", "unknown", "auth_failure", "(1045)")
     world.sees("db_wrong", "unknown", "auth_failure", "(1045)")
     world.sees("db_none", "unknown", "auth_failure", "(10")  # 1044 or 1049: which, only who may see it is told
@@ -162,6 +176,29 @@ def _(world):
     equal(world.fairway.addresses(SHOP), [world.east.address], "the answer")
     world.west.sql("SET GLOBAL read_only = 1")
     world.sees("db", "pass", "ok", "role=standby", world.west)
+
+
+@story("a full disk makes commits hang, which raises cannot_commit; without PROCESS the status notes that it would go unseen")
+def _(world: World) -> None:
+    def commits() -> bool:
+        try:
+            subprocess.run([*client(world.east.address, world.east.port), "UPDATE shop.rows SET id = id + 1000"], timeout=3, check=True)
+        except subprocess.TimeoutExpired:
+            return False
+        return True
+
+    check("Grant PROCESS" in world.fairway.ctl("status"), "the status has the note")
+    world.east.sql("GRANT PROCESS ON *.* TO fairway@'%'")
+    world.fairway.stop()
+    world.fairway.start()  # It would try again only after a minute.
+    world.sees("db", "pass", "ok", "role=primary")
+    check("would go unseen" not in world.fairway.ctl("status") and "cannot_commit" not in world.fairway.alarms(), world.fairway.ctl("status"))
+    with contextlib.suppress(OSError), open(world.disk / "filler", "wb", buffering=0) as filler:
+        while True:
+            filler.write(bytes(1 << 16))
+    wait_until("a commit hangs", lambda: not commits(), 30)
+    wait_until("the alarm is raised", lambda: "cannot_commit" in world.fairway.alarms(SHOP), 40, every=0.5)
+    equal(world.fairway.addresses(SHOP), [world.east.address], "the answer")
 
 
 @story("a replica is promoted, and its site is answered")

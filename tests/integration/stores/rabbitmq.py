@@ -8,7 +8,7 @@ from lab.rabbitmq import Rabbitmq
 CHECKS = """
 defaults: {check: {interval: 500ms, rise: 2, hold_down: 1s}}
 checks:
-  rabbitmq: {type: rabbitmq, port: $management, user: fairway, password_file: rabbitmq.password}
+  rabbitmq: {type: rabbitmq, port: $management, user: fairway, password_file: rabbitmq.password, tls: off}
   stranger: {type: rabbitmq, port: $management}
 services:
   queue.gtm.example.com:

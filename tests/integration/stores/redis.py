@@ -8,7 +8,7 @@ CONFIG = HEAD + """
 checks:
   cache: {type: redis, port: $port, interval: 250ms, retest: 100ms, rise: 2, hold_down: 0s, max_lag: 3s}
   guard: {type: redis, mode: sentinel, group: shop, port: $sentinel, interval: 250ms, retest: 100ms, rise: 2, hold_down: 0s}
-  let_in:   {type: redis, port: $locked, user: fairway, password_file: pw, interval: 250ms}
+  let_in:   {type: redis, port: $locked, user: fairway, password_file: pw, tls: off, interval: 250ms}
   left_out: {type: redis, port: $locked, interval: 250ms}
   cluster:  {type: redis, port: $node, mode: cluster, interval: 250ms}
 services:
@@ -24,11 +24,18 @@ services:
   out.gtm.example.com:     {policy: weighted, stateful: left_out, endpoints: {east: {addresses: [$third]}}}
   cluster.gtm.example.com: {policy: weighted, stateful: cluster, endpoints: {east: {addresses: [$third]}}}
 """
+CLEAR_TEXT = HEAD + """
+checks:
+  db: {type: redis, port: $port, user: fairway, password_file: $pw, interval: 250ms$tls}
+services:
+  cache.gtm.example.com: {policy: weighted, stateful: db, endpoints: {east: {addresses: [$address]}}}
+"""
 SHOP, CACHE = "shop.gtm.example.com", "cache.gtm.example.com"
 
 
 class World:
     def __init__(self, lab):
+        self.lab = lab
         addresses = [lab.address(n) for n in (1, 2, 3)]
         port, sentinel = lab.free_port(*addresses), lab.free_port(*addresses)
         self.east, self.west, self.locked, self.node = (Redis(lab, name, address, p) for name, address, p in (
@@ -76,6 +83,36 @@ def _(world):
 def _(world):
     world.sees("let_in", "pass", "ok", "role=primary")
     world.sees("left_out", "unknown", "auth_failure", "NOAUTH")
+
+
+@story("without `tls` a password is refused, and a daemon that starts with it connects without logging in")
+def _(world: World) -> None:
+    server = Redis(world.lab, "clear-redis", world.locked.address, world.lab.free_port(world.locked.address))
+    server.start()
+    server.ask("ACL", "SETUSER", "fairway", "on", ">hunter2", "+ping", "+info")
+    server.ask("ACL", "SETUSER", "default", "resetpass", ">master key")
+    fairway = Fairwayd(world.lab, CLEAR_TEXT, name="clear", address=server.address, port=server.port, pw=world.fairway.home / "pw", tls="")
+
+    def sees(outcome: str, reason: str) -> str:
+        def last() -> dict[str, str] | None:
+            result = fairway.status()["members"][0]["last"]
+            return result if result and (result["outcome"], result["reason"]) == (outcome, reason) else None
+        return str(wait_until(f"the check reports {outcome} {reason}", last, 10)["detail"])
+
+    check("`tls: off`" in fairway.ctl("check-config", fairway.config, expect=2), "the refusal names the line to add")
+    fairway.start()
+    check("password is not sent" in sees("unknown", "auth_failure"), "the result has the cause")
+    stats = "".join(server.ask("-a", "master key", "--no-auth-warning", "INFO", "commandstats"))
+    check("cmdstat_auth:calls=1," in stats, f"only this test has logged in: {stats}")
+    wait_until("the service is answered", lambda: fairway.addresses(CACHE) == [server.address], 20)
+    fairway.configure(CLEAR_TEXT, tls=", tls: off").reload()
+    sees("pass", "ok")
+    fairway.configure(CLEAR_TEXT, tls="").reload(expect=1)
+    fairway.stop()
+    server.kill()
+    fairway.start()
+    sees("fail", "refused")
+    fairway.stop()
 
 
 @story("a cluster without all its slots has no quorum")

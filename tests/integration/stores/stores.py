@@ -22,9 +22,10 @@ defaults: {check: {interval: 500ms, rise: 2, hold_down: 1s}}
 checks:
   etcd:      {type: etcd, port: $etcd}
   etcd_full: {type: etcd, port: $full}
-  etcd_auth: {type: etcd, port: $locked, user: fairway, password_file: etcd.password}
+  etcd_auth: {type: etcd, port: $locked, user: fairway, password_file: etcd.password, tls: off}
   nats:      {type: nats, port: $nats}
   patroni:   {type: patroni, port: $patroni, max_lag: 10s}
+  commits:   {type: postgres, port: $postgres, user: postgres}
   copy:      {type: patroni, port: $copy}
 services:
   etcd.gtm.example.com: {policy: weighted, stateful: etcd, endpoints: {east: {addresses: [$etcds]}}}
@@ -34,7 +35,7 @@ services:
   copy.gtm.example.com: {policy: weighted, stateful: copy, endpoints: {east: {addresses: [$copies]}}}
   shop.gtm.example.com:
     policy: {type: active_passive, follow: primary}
-    stateful: patroni
+    stateful: {all: [patroni, {check: commits, required: false}]}
     endpoints: {east: {addresses: [$shop1]}, west: {addresses: [$shop2]}}
     failover: automatic
     hooks: {fence: {exec: [/bin/sh, -c, "echo fenced >> $notes"]}, promote: {exec: [/bin/sh, -c, "echo promoted >> $notes"]}}
@@ -59,7 +60,7 @@ class World(Sees):
         self.notes.touch()
         self.fairway = Fairwayd(
             lab, HEAD + CHECKS, notes=self.notes, etcd=self.etcd.port, full=self.full.port, locked=self.locked.port,
-            lockeds=names(self.locked.members), nats=self.nats.monitor, patroni=self.patroni.api,
+            lockeds=names(self.locked.members), nats=self.nats.monitor, patroni=self.patroni.api, postgres=self.patroni.postgres,
             copy=self.copy.api, etcds=names(self.etcd.members), fulls=names(self.full.members), natss=names(self.nats.servers),
             copies=names(self.copy.members), shop1=self.patroni.members[0].address, shop2=self.patroni.members[1].address)
         (self.fairway.home / "etcd.password").write_text("lab\n")
@@ -106,6 +107,16 @@ def _(world):
     equal(len({fact(m, "system") for m in seen}), 1, "systems")
     check(all(int(fact(m, "position")) > 0 for m in seen), seen)
     wait_until("the primary is followed", lambda: world.fairway.addresses(SHOP) == [primary.address], 10)
+
+
+@story("beside the patroni check, a postgres check that is not required finds a full disk, as in the deployment")
+def _(world: World) -> None:
+    primary = world.patroni.members[0].database
+    primary.sql("CREATE FUNCTION fault() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END'; "
+                "CREATE EVENT TRIGGER fault ON ddl_command_start WHEN TAG IN ('CREATE TABLE AS') EXECUTE FUNCTION fault()")
+    wait_until("the alarm is raised", lambda: "cannot_commit" in world.fairway.alarms(SHOP), 50, every=0.5)
+    primary.sql("DROP EVENT TRIGGER fault")
+    wait_until("the alarm ends", lambda: "cannot_commit" not in world.fairway.alarms(SHOP), 50, every=0.5)
 
 
 @story("a standby leader holds its cluster's lock, is 200 for /leader, and is not primary")

@@ -17,6 +17,7 @@ LOGIN = ("fa,ir=way", "secret")  # a comma and an equals sign have a meaning in 
 READ = {"query": "SELECT id FROM fairway.health WHERE id = 1"}
 WITH_LOGIN = {"user": LOGIN[0], "password_file": "password"}
 WRONG_LOGIN = {"user": LOGIN[0], "password_file": "other"}
+CLEAR = {**READ, "tls": "off"}
 HINTS = [["east", "DOWN"], ["west", "UP"]]
 STALE = "the state of brokers and partitions is unknown"
 
@@ -60,13 +61,14 @@ def cassandras():
     yield node("no grant on thread_pools", READ, "pass", "ok", "in the ring of east", "quorum=yes", dispatchers=None)
     yield node("hints that are being sent", READ, "pass", "ok", "delivers hints", "quorum=yes", dispatchers=1)
     yield node("hints for a dead node", READ, "pass", "ok", "no hints to deliver", "quorum=yes", hints=HINTS[:1])
-    yield node("a login, version 5", {**READ, **WITH_LOGIN}, "pass", "ok", "quorum=yes", login=LOGIN, spoken=5)
-    yield node("a login, version 4", {**READ, **WITH_LOGIN}, "pass", "ok", "quorum=yes", login=LOGIN, versions=(3, 4), spoken=4)
-    yield node("a password that has changed", {**READ, **WRONG_LOGIN}, "unknown", "auth_failure", "0x0100", login=LOGIN)
-    yield node("a login without a quorum", {**READ, **WITH_LOGIN}, "fail", "no_quorum", "0x0100", "quorum=no", login=LOGIN,
+    yield node("a login, version 5", {**CLEAR, **WITH_LOGIN}, "pass", "ok", "quorum=yes", login=LOGIN, spoken=5)
+    yield node("a login, version 4", {**CLEAR, **WITH_LOGIN}, "pass", "ok", "quorum=yes", login=LOGIN, versions=(3, 4), spoken=4)
+    yield node("a password that has changed", {**CLEAR, **WRONG_LOGIN}, "unknown", "auth_failure", "0x0100", login=LOGIN)
+    yield node("a login without a quorum", {**CLEAR, **WITH_LOGIN}, "fail", "no_quorum", "0x0100", "quorum=no", login=LOGIN,
                auth_problem="Cannot achieve consistency level LOCAL_QUORUM")
+    yield node("a password without `tls`", {**READ, **WITH_LOGIN}, "unknown", "auth_failure", "password is not sent", login=LOGIN)
     yield node("a login that we do not have", READ, "unknown", "auth_failure", "PasswordAuthenticator", login=LOGIN)
-    yield node("a user where nobody logs in", {**READ, **WITH_LOGIN}, "pass", "ok", "quorum=yes")
+    yield node("a user where nobody logs in", {**CLEAR, **WITH_LOGIN}, "pass", "ok", "quorum=yes")
     yield node("joining", READ, "fail", "starting", "IN_PROGRESS", bootstrapped="IN_PROGRESS")
     yield node("not yet joined", READ, "fail", "starting", "NEEDS_BOOTSTRAP", bootstrapped="NEEDS_BOOTSTRAP")
     yield node("decommissioned", READ, "fail", "reported_down", "DECOMMISSIONED", bootstrapped="DECOMMISSIONED")
@@ -97,10 +99,11 @@ def kafkas():
         yield broker(f"Kafka {release}", {}, "pass", "ok", "brokers up: 3 of 3", "controller 2", "quorum=yes", "epoch=9",
                      "system=sWqwD5OMQ0CTqLPJQEsXcQ", release=release, controller=2, epoch=9)
     for mechanism in ("scram-sha-512", "scram-sha-256", "plain"):
-        how = {**WITH_LOGIN, "mechanism": mechanism}
+        how = {**WITH_LOGIN, "mechanism": mechanism, **({"tls": "off"} if mechanism == "plain" else {})}
         yield broker(f"a login by {mechanism}", how, "pass", "ok", "quorum=yes", login=LOGIN)
         yield broker(f"a password that has changed, {mechanism}", {**how, **WRONG_LOGIN}, "unknown", "auth_failure", "SASL_AUTHENTICATION_FAILED",
                      login=LOGIN, release="2.1")
+    yield broker("a plain password without `tls`", {**WITH_LOGIN, "mechanism": "plain"}, "unknown", "auth_failure", "password is not sent", login=LOGIN)
     yield broker("a login that we do not have", {}, "unknown", "auth_failure", "wants a login", login=LOGIN)
     yield broker("a mechanism that is off", WITH_LOGIN, "unknown", "auth_failure", "offers PLAIN", login=LOGIN, mechanisms=("PLAIN",))
     yield broker("a login where nobody logs in", WITH_LOGIN, "unknown", "auth_failure", "ILLEGAL_SASL_STATE")

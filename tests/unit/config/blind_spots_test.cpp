@@ -44,9 +44,10 @@ TEST_CASE("a pod that alone checks its own cluster gets a warning") {
 }
 
 TEST_CASE("the default superuser of Cassandra gets a warning") {
-    CHECK(warns("checks: {db: {type: cassandra, user: cassandra, password_file: secret}}\n", "at QUORUM"));
-    CHECK_FALSE(
-        warns("checks: {db: {type: cassandra, user: fairway, password_file: secret}}\n", "at QUORUM"));
+    CHECK(warns("checks: {db: {type: cassandra, user: cassandra, password_file: secret, tls: off}}\n",
+                "at QUORUM"));
+    CHECK_FALSE(warns("checks: {db: {type: cassandra, user: fairway, password_file: secret, tls: off}}\n",
+                      "at QUORUM"));
 }
 
 TEST_CASE("`max_failure_rate` beside a stateful tier gets a warning") {

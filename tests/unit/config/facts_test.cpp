@@ -60,8 +60,9 @@ TEST_CASE("the stateful kinds over HTTP have all they were given") {
 
 TEST_CASE(
     "two checks that differ in how an interface is reached are two probes, without a secret in the key") {
-    const Loaded loaded("checks:\n  a: {type: rabbitmq}\n  b: {type: rabbitmq, user: u, password_file: pw}\n",
-                        {{"pw", "secret"}});
+    const Loaded loaded(
+        "checks:\n  a: {type: rabbitmq}\n  b: {type: rabbitmq, user: u, password_file: pw, tls: off}\n",
+        {{"pw", "secret"}});
     REQUIRE(loaded.model);
     const auto key = [&](const char* name) {
         return ProbeSpec{.check = loaded.model->checks[name[0] - 'a'], .target = std::string("r1")}.key();

@@ -539,6 +539,47 @@ TEST_CASE("mysql: TLS as asked for") {
         pass, ok);
 }
 
+TEST_CASE("mysql: under prefer, caching_sha2_password gets no password, and a cached login is reported") {
+    const Authority authority;
+    MysqlCheck check = plain();
+    check.password_file = authority.file(); // any file will do
+    std::string sent;
+    const auto demands_password = [&](Peer& p) {
+        p.write(greeting(true));
+        p.read(tls_request);
+        if (!p.start_tls(authority.self_signed("shop.test"))) return;
+        p.read_some();
+        p.write(packet(3, "\1\4"));
+        sent = p.read_some();
+        p.finish();
+    };
+    check.tls = SslMode::require;
+    against(check, demands_password);
+    CHECK(sent.find("BEGIN CERTIFICATE") != sent.npos);
+    check.tls = SslMode::prefer;
+    const Observation refused = against(check, demands_password);
+    CHECK_SEEN(refused, unknown, auth_failure);
+    CHECK(refused.detail.find("`tls: {ca: FILE}`") != std::string::npos);
+    CHECK(sent.empty());
+
+    const auto has_cached = [](Peer& p) {
+        p.write(greeting());
+        p.read_some();
+        p.write(packet(2, "\1\3") + packet(3, fine));
+        for (const std::string& answer : {variables(mariadb_rw), replicas({})}) {
+            p.read_some();
+            p.write(answer);
+        }
+        p.read_some();
+        p.finish();
+    };
+    const Observation cached = against(check, has_cached);
+    CHECK_SEEN(cached, pass, bad_response);
+    CHECK(cached.detail.ends_with("`tls: require`"));
+    check.tls = SslMode::off;
+    CHECK_SEEN(against(check, has_cached), pass, ok);
+}
+
 TEST_CASE("mysql: a password is proved as MySQL 8 wants it, too") {
     const std::string nonce(
         "\x0a\x2f\x4a\x6f\x4b\x49\x22\x30\x58\x4c\x72\x4a\x25\x0d\x03\x50\x52\x02\x17\x15");
