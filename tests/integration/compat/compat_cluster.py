@@ -90,16 +90,15 @@ def _(world: World) -> None:
     check(token > STORED["last token"], f"the token is {token}")
 
 
-@story("the record of that failover in etcd has the fields that the release wrote")
-def _(world: World) -> None:
-    key = f"/fairway/compat/1/record/latch/{LATCHED}"
-    # An update preserves unknown fields, so only a new record shows what this version writes.
-    etcd("deleterange", key=key)
-    entry, = wait_until("the record is written again", lambda: etcd("range", key=key).get("kvs"), 20)
-    fail_for_each(lost_fields(fields_of(json.loads(STORED["records"][key])), fields_of(json.loads(base64.b64decode(entry["value"])))))
+if "commands" in RECORDED:  # only the last release has its interfaces
+    @story("the record of that failover in etcd has the fields that the release wrote")
+    def _(world: World) -> None:
+        key = f"/fairway/compat/1/record/latch/{LATCHED}"
+        # An update preserves unknown fields, so only a new record shows what this version writes.
+        etcd("deleterange", key=key)
+        entry, = wait_until("the record is written again", lambda: etcd("range", key=key).get("kvs"), 20)
+        fail_for_each(lost_fields(fields_of(json.loads(STORED["records"][key])), fields_of(json.loads(base64.b64decode(entry["value"])))))
 
-
-if "page" in RECORDED:
     @story("both nodes have one uid for an incident, page with the labels that they had, and report a zone that differs")
     def _(world: World) -> None:
         def uid(node: Fairwayd) -> str | None:
@@ -114,12 +113,11 @@ if "page" in RECORDED:
         wait_until(f"a page has that uid and {RECORDED['page']}", paged, 20, every=0.2)
         wait_until("the zone differs", lambda: RECORDED["differing_records"] in [n["differing_records"] for n in one.status()["cluster"]["nodes"]], 20)
 
-
-@story("fairwayctl and the metrics report the cluster with the fields that they had")
-def _(world: World) -> None:
-    fail_for_each(f"metric {metric} is gone" for metric in RECORDED.get("metrics", []) if f"# TYPE {metric}\n" not in world.nodes[0].get("/metrics"))
-    fail_for_each(f"fairwayctl --json {command}: {lost}" for command, fields in RECORDED["commands"].items()
-                  for lost in lost_fields(fields, fields_of(json.loads(world.nodes[0].ctl("--json", command)))))
+    @story("fairwayctl and the metrics report the cluster with the fields that they had")
+    def _(world: World) -> None:
+        fail_for_each(f"metric {metric} is gone" for metric in RECORDED["metrics"] if f"# TYPE {metric}\n" not in world.nodes[0].get("/metrics"))
+        fail_for_each(f"fairwayctl --json {command}: {lost}" for command, fields in RECORDED["commands"].items()
+                      for lost in lost_fields(fields, fields_of(json.loads(world.nodes[0].ctl("--json", command)))))
 
 
 enter_namespace()

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""The verdicts of the releases: a table of a check, what a server does, and the answer that clients get.
+"""The documented verdicts: a table of a check, what a server does, and the answer that clients get.
 
 In each row a service prefers east, and west is healthy throughout. East is healthy at first, and then behaves as the row says. A row that
-an earlier release satisfied never changes: somebody's configuration relies on it.
+the previous release satisfied changes only with the manual, and with a line in docs/upgrading.md.
 """
 
 import contextlib
@@ -77,9 +77,9 @@ ROWS = [
     Row("named-default-status", DATABASE, "type: http, status: 200-299", http(200), http(403), "west"),
     Row("accepted-429", DATABASE, "type: http, status: [200, 429], body: unsealed", http(429, "unsealed"), http(429, "locked"), "west"),
     Row("database-503", DATABASE, "type: http", http(200), http(503), "west"),
-    Row("database-refuses-login", DATABASE, "type: http", http(200), http(401), "east"),  # since f05b147 (L1a)
+    Row("database-refuses-login", DATABASE, "type: http", http(200), http(401), "east"),  # L1a
     Row("database-program-crashes", DATABASE, EXEC + ", max_lag: 1m", """echo '{"role": "standby", "lag": 0}'""", "kill -SEGV $$", "west"),
-    Row("database-program-missing", DATABASE, EXEC, "true", "no-such-client", "east"),  # since f05b147 (L1a)
+    Row("database-program-missing", DATABASE, EXEC, "true", "no-such-client", "east"),  # L1a
 ]
 TOKENS = {"east": "e" * 32, "west": "w" * 32}
 CONFIG = HEAD + """
@@ -194,7 +194,7 @@ def _(world: World) -> None:
     subprocess.run([program("fairwayctl"), "--socket", world.fairway.socket, "approve", switch["id"]], stdin=terminal, stderr=terminal,
                    stdout=subprocess.PIPE, timeout=60, check=True)
     wait_until("west serves", lambda: world.site("approved") == "west", 10)
-    check("\nfairway_dns_tcp_connections " in world.fairway.get("/metrics"), "a new node exports the gauge of f21e6b5")
+    check("\nfairway_dns_tcp_connections " in world.fairway.get("/metrics"), "the gauge of TCP connections is missing")
 
 
 tell(World)
