@@ -115,7 +115,7 @@ class Postgresql(Store):
         self.signal_postmaster(site, signal.SIGHUP)
 
     def check(self) -> dict[str, object]:
-        return {"type": "postgres", "port": self.client_port, "user": "fairway", "dbname": "postgres"}
+        return {"type": "postgres", "port": self.client_port, "user": "fairway", "dbname": "postgres", **({"write_test": True} if self.setup.write_test else {})}
 
     def conninfo(self, site: str) -> str:
         return f"host={address(site)} port={self.port} user=replicator dbname=postgres"

@@ -67,6 +67,7 @@ class Setup:
     reaction: float = 2          # seconds until the operator runs an offered command
     on_call: bool = False        # nobody approves, or repairs an outage, before the pager shows it
     patient: bool = False        # ssh and the hooks have their shipped timeouts
+    write_test: bool = False     # the postgres check has that key, without which a node of 0.6.0 runs no write test
     timing: Timing = SHORT
     cluster: ClusterSetup | None = None
 

@@ -32,7 +32,7 @@ def upgrade(release: Release, first: tuple[str, ...], last: tuple[str, ...]) -> 
               Event("switchover", "standby", 2, anchor="previous"), Event("wait", lasts=120, anchor="previous", until="back"), *upgrades(last, CALM))
     # The operator does not follow the advice of status to end the freeze.
     cluster = ClusterSetup(etcd_auth=not options.pair, old=True, pair=options.pair)
-    setup = Setup(reaction=math.inf, cluster=cluster)
+    setup = Setup(reaction=math.inf, write_test=options.write_test, cluster=cluster)
     schedule = Schedule(f"{'-'.join(first)}-first", setup, events)
     outcome, = run_campaign("postgresql", [schedule], options.build.resolve(), ROOT / "packaging/runbooks", 1, True, (release.programs, release.hooks))
     history, verdict = outcome.history, outcome.verdict
@@ -50,6 +50,7 @@ def upgrade(release: Release, first: tuple[str, ...], last: tuple[str, ...]) -> 
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 parser.add_argument("--pair", action="store_true", help="a pair instead of three nodes")
+parser.add_argument("--write-test", action="store_true", help="the check has `write_test: true`; otherwise only the new nodes run the write test")
 parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("FAIRWAY_BUILD", ROOT / "build"), help="where the new fairwayd and fairwayctl are")
 parser.add_argument("--old", type=pathlib.Path, help="where those of the previous release are; by default they are built from git")
 options = parser.parse_args()
