@@ -2,6 +2,7 @@
 
 #include "daemon/base/first_process.hpp"
 #include "daemon/base/notify.hpp"
+#include "daemon/base/releases.hpp"
 #include "daemon/base/version.hpp"
 #include "daemon/json/admin_entry.hpp"
 
@@ -77,6 +78,9 @@ std::string Handover::prepare(Successor& next) {
     if (next.said().text("protocol") != TakeoverLink::protocol)
         return "fairwayd " + next.said().text("version") +
                " cannot take over from this one. Restart fairwayd instead";
+    if (const std::string version = next.said().text("version"); is_too_old(version))
+        return "fairwayd " + version + " is too old to take over from this one. Install " +
+               std::string(oldest_supported_release) + " first";
     next.tell("hello", {{"protocol", TakeoverLink::protocol},
                         {"version", full_version},
                         {"state", parts_.state_directory},

@@ -2,7 +2,7 @@
 
 #include "config/counted.hpp"
 #include "config/fingerprint.hpp"
-
+#include "daemon/base/releases.hpp"
 #include "policies/report/alarms.hpp"
 
 #include <algorithm>
@@ -114,7 +114,7 @@ void Peers::understand(Peer& peer) {
 
 // ---- connections
 
-/// An older node knows only this, and would wait for a node that cannot reach etcd, or for one of a pair.
+/// Hello::runbook. A node that sets it is not one of a pair (Assembly::is_pair()).
 bool Peers::runs_hooks() const {
     const Engine& engine = callbacks_.controller.engine();
     return engine.model().node.runbook && !cluster_.pair && (!cluster_.etcd || engine.records_answer());
@@ -166,6 +166,13 @@ void Peers::take(NodeIndex n, Hello hello) {
     if (hello.cluster != cluster_.name) {
         streams_.end(n);
         return ended(n, "it belongs to the cluster `" + hello.cluster + "`");
+    }
+    if (is_too_old(hello.version)) {
+        peer.hello.version = hello.version;
+        streams_.end(n);
+        return ended(n, "it runs Fairway " + hello.version +
+                            ", which is too old for this node. Install " +
+                            std::string(oldest_supported_release) + " on " + cluster_.nodes[n].name);
     }
     const bool first = !std::exchange(peer.greeted, true);
     peer.nodes.clear();
@@ -365,8 +372,10 @@ void Peers::set_heard(NodeIndex n, bool heard, const std::string& why) {
     peers_[n].why = why;
     if (!heard) compare_answers(n);
     Peer& peer = peers_[n];
-    callbacks_.controller.peer(n, {heard, why, peer.hello.runbook, peer.left, peer.hello.version, peer.clock},
-                               std::exchange(peer.first, {}));
+    const Hello& hello = peer.hello;
+    callbacks_.controller.peer(
+        n, {heard, why, hello.runbook, peer.left, hello.version, peer.clock, is_too_old(hello.version)},
+        std::exchange(peer.first, {}));
 }
 
 std::uint32_t Peers::hears() const {

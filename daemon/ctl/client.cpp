@@ -55,16 +55,21 @@ bool is_in_summary(std::string_view parent, std::string_view name) {
 
 } // namespace
 
+Answer Client::noted(Answer answer) {
+    has_reached_ |= answer.reached;
+    return answer;
+}
+
 Answer Client::get(const std::string& path, Patience patience) {
-    return ask(way_, path, {.timeout = patience});
+    return noted(ask(way_, path, {.timeout = patience}));
 }
 
 Answer Client::status(bool detailed) {
-    return ask(way_, "/v1/status", {.timeout = usual}, detailed ? nullptr : is_in_summary);
+    return noted(ask(way_, "/v1/status", {.timeout = usual}, detailed ? nullptr : is_in_summary));
 }
 
 Answer Client::post(const std::string& path, const std::string& json, Patience patience) {
-    return ask(way_, path, {.body = json, .timeout = patience});
+    return noted(ask(way_, path, {.body = json, .timeout = patience}));
 }
 
 std::string Client::follow(const std::string& path, const std::function<bool(bool news)>& tick) {

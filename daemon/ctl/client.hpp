@@ -45,9 +45,13 @@ class Client {
     std::string follow(const std::string& path, const std::function<bool(bool news)>& tick);
     const std::string& place() const { return way_.url.empty() ? way_.socket : way_.url; }
     bool remote() const { return !way_.url.empty(); }
+    bool has_reached() const { return has_reached_; } ///< the daemon has responded to a request
 
   private:
+    Answer noted(Answer answer);
+
     Way way_;
+    bool has_reached_ = false;
 };
 
 } // namespace fairway::ctl

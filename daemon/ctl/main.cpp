@@ -2,6 +2,7 @@
 #include "config/load/idna.hpp"
 #include "config/load/node.hpp"
 #include "config/text.hpp"
+#include "daemon/base/releases.hpp"
 #include "daemon/base/version.hpp"
 #include "daemon/ctl/command.hpp"
 #include "daemon/ctl/wrap.hpp"
@@ -152,6 +153,17 @@ void warn_of_unused(const CLI::App& app, const Context& c) {
             warn_of_no_effect(c.terminal, a.spelling(), "with an empty value");
 }
 
+/// A daemon that is too old refuses what it does not know, so the command has done no harm. But its output may
+/// be incomplete, and its error misleading. The version is read last, because `upgrade` changes it.
+void warn_of_old_daemon(Context& c) {
+    if (!c.client.has_reached()) return;
+    const std::string version = c.client.get("/v1/version", Client::Patience{1}).body.text("version");
+    if (!fairway::is_too_old(version)) return;
+    c.terminal.note("Warning: The running fairwayd " + version + " is too old for this fairwayctl. Install " +
+                    std::string(fairway::oldest_supported_release) +
+                    " first, or restart fairwayd with the installed version.");
+}
+
 int run(const CLI::App& app, const Command& command, const Said& said, const Way& way, bool json) {
     Client client(way);
     Terminal terminal;
@@ -166,6 +178,7 @@ int run(const CLI::App& app, const Command& command, const Said& said, const Way
             found->second = fairway::load::ascii_name(found->second, why).value_or(found->second);
         }
     const int exit = command.run(context);
+    warn_of_old_daemon(context);
     if (json) terminal.end_document();
     return exit;
 }

@@ -1,5 +1,6 @@
 #include "daemon/upgrade/takeover.hpp"
 
+#include "daemon/base/releases.hpp"
 #include "daemon/base/version.hpp"
 
 #include <fcntl.h>
@@ -61,6 +62,9 @@ void Takeover::meet() {
         throw std::runtime_error("fairwayd " + hello.body.text("version") +
                                  " hands over in another way than this one: restart it");
     version_ = hello.body.text("version");
+    if (is_too_old(version_))
+        throw std::runtime_error("the running fairwayd " + version_ + " is too old for a takeover. Install " +
+                                 std::string(oldest_supported_release) + " first, or restart fairwayd");
     state_directory_ = hello.body.text("state");
     control_path_ = hello.body.text("control");
     control_stays_ = hello.body.flag("control_stays");

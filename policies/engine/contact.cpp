@@ -132,9 +132,16 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
     Assembly::Peer& peer = votes.peers[node];
     peer.why = is.why;
     peer.runbook = is.runbook;
-    peer.version = is.version;
+    const bool has_other_version = std::exchange(peer.version, is.version) != is.version;
     peer.clock = is.clock;
     const bool heard = votes.hears(node), present = votes.is_present(node);
+    const ClusterNode& n = votes.cluster.nodes[node];
+    if (is.too_old && has_other_version && !heard) // once, although it connects every second
+        out.transitions.push_back({.change = Change::node_lost,
+                                   .severity = Severity::warning,
+                                   .subject = n.name,
+                                   .reason = n.name + " in " + n.datacenter + " is unreachable: " + is.why,
+                                   .decided = now.mono});
     const bool departs = is.heard && is.left;
     if (heard == is.heard && present == (is.heard && !departs)) return;
     votes.heard = is.heard ? votes.heard | only(node) : votes.heard & ~only(node);
@@ -150,7 +157,6 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
     if (votes.hears_most_places()) votes.majority_since = votes.majority_since.value_or(now.mono);
     else if (!votes.connecting) votes.majority_since.reset();
     votes.informed = true;
-    const ClusterNode& n = votes.cluster.nodes[node];
     if (heard != is.heard)
         out.transitions.push_back(
             {.change = is.heard ? Change::node_heard : Change::node_lost,
