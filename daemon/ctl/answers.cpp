@@ -113,23 +113,7 @@ int post_command(Context& c, const std::string& route, const PostOptions& option
         if (a.kind == Argument::Kind::flag) fields.emplace_back(key.c_str(), true);
         else fields.emplace_back(key.c_str(), c.text(a.name));
     }
-    // Every release refuses a field that it does not know.
-    const auto post = [&] {
-        return c.client.post("/v1/" + route, daemon::json_object(fields), options.patience);
-    };
-    Answer answer = post();
-    const auto rejected = [&](const char* why) {
-        return answer.status == 400 && answer.body.text("error") == why;
-    };
-    if (rejected("unknown field reason")) {
-        warn_of_no_effect(c.terminal, "--reason", "with the running daemon, which is older");
-        std::erase_if(fields, [](const auto& field) { return std::string_view(field.first) == "reason"; });
-        answer = post();
-    }
-    if (c.flag("dry-run") && (rejected("unknown field dry_run") || rejected("reason is required")))
-        return complain(
-            c, "The running daemon is older, and has no --dry-run for this command. Nothing was changed.");
-    return show_result(c, answer);
+    return show_result(c, c.client.post("/v1/" + route, daemon::json_object(fields), options.patience));
 }
 
 int read_report(Context& c, daemon::JsonValue& report, bool detailed) {

@@ -92,14 +92,8 @@ Json comparison_request(const std::string& named, const load::Texts& texts) {
 /// read here: the files may be another machine's, or a pipe that has been emptied.
 Json compared(Context& c, const Json& request) {
     if (c.flag("offline")) return nullptr;
-    const auto file = request.at("file").get<std::string>();
-    const auto ask = [&](const Json& body) {
-        return c.client.post("/v1/compare", body.dump(-1, ' ', false, Json::error_handler_t::replace),
-                             Client::reload);
-    };
-    Answer answer = ask(request);
-    const bool older = answer.status == 400 && answer.body.text("error") == "unknown field texts";
-    if (older && std::filesystem::is_regular_file(file)) answer = ask({{"file", file}});
+    const Answer answer = c.client.post(
+        "/v1/compare", request.dump(-1, ' ', false, Json::error_handler_t::replace), Client::reload);
     if (answer.ok() && answer.body.is_object()) return parse_json(answer.text);
     if (!c.json)
         c.terminal.note(answer.reached

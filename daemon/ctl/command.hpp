@@ -86,7 +86,7 @@ struct PostOptions {
 
 /// Posts every argument that was given to /v1/ROUTE, and shows the result: --while-frozen is the field
 /// `while_frozen`. If policies/commands.hpp describes the route without such a field, nothing is posted and
-/// the result is `bad_input`. A daemon that is too old for --reason gets the command without it.
+/// the result is `bad_input`.
 int post_command(Context& c, const std::string& route, const PostOptions& options = {});
 
 /// Reads the daemon's report. Unless it returns `ok`, it has complained, and that is what to end with.

@@ -60,34 +60,21 @@ using NetworkUses = std::map<std::string, std::string>;
 /// The daemon reports on one request, and a file takes many.
 void count_all(Answer& answer, std::size_t all, const NetworkUses& uses) {
     Json result = parse_json(answer.text);
-    if (!result.is_object() || !result.contains("message")) return;
-    const auto message = result["message"].get<std::string>();
-    if (result.contains("networks")) {
-        std::array<std::size_t, 4> counts{};
-        result["networks"] = Json::array();
-        for (const auto& [network, use] : uses) {
-            result["networks"].push_back({{"network", network}, {"use", use}});
-            for (std::size_t i = 0; i < counts.size(); ++i) counts[i] += use == policies::sample_uses[i];
-        }
-        result["message"] = policies::intake_text(all, counts, answer.body.flag("frozen"));
-    } else if (const std::size_t taken = message.find(" taken"); taken != message.npos) { // an older daemon
-        result["message"] = counted(all, "measurement") + message.substr(taken);
+    if (!result.is_object()) return;
+    std::array<std::size_t, 4> counts{};
+    result["networks"] = Json::array();
+    for (const auto& [network, use] : uses) {
+        result["networks"].push_back({{"network", network}, {"use", use}});
+        for (std::size_t i = 0; i < counts.size(); ++i) counts[i] += use == policies::sample_uses[i];
     }
+    result["message"] = policies::intake_text(all, counts, answer.body.flag("frozen"));
     answer.body = daemon::JsonValue::parse(result.dump()).value_or(answer.body);
-}
-
-/// Before 0.3.0, the daemon neither recorded nor refused the reason of measurements.
-bool drops_reason(Context& c) {
-    const std::string version = c.client.get("/v1/version").body.text("version");
-    return version.starts_with("0.1.") || version.starts_with("0.2.");
 }
 
 int add(Context& c, const std::string& file) {
     const auto all = read(c, file);
     if (!all) return bad_input;
     ignore_arguments(c, {"client"}, "with --add");
-    if (!c.text("reason").empty() && drops_reason(c))
-        ignore_arguments(c, {"reason"}, "with the running daemon, which is older");
     NetworkUses uses;
     for (std::size_t i = 0; i < all->size(); i += at_a_time) {
         std::string body;

@@ -69,8 +69,7 @@ std::string lag(const JsonValue& e) {
 }
 
 StatedFaults incidents_and_alarms(Context& c, const JsonValue& report) {
-    const bool has_incidents = !report.text("headline").empty(); // an older daemon knows none
-    const bool once = has_incidents && !c.text("name").empty() && !c.flag("wide");
+    const bool once = !c.text("name").empty() && !c.flag("wide");
     StatedFaults stated;
     auto all = requested_alarms(c, report);
     if (once) drop_target_alarms(all, report, stated);
@@ -78,7 +77,7 @@ StatedFaults incidents_and_alarms(Context& c, const JsonValue& report) {
     if (once) {
         show_faults_once(c, report, all, stated);
     } else {
-        if (has_incidents) show_incidents(c, report);
+        show_incidents(c, report);
         for (const JsonValue& a : all) show_alarm(c, a, report);
     }
     note_omitted(c, omitted, "alarm");
@@ -126,13 +125,13 @@ Cell application_cell(const JsonValue& endpoint) {
     return health_cell(endpoint.text("application"));
 }
 
-/// Empty for a service without a database. An older daemon does not report which those are.
+/// Empty for a service without a database.
 Cell stateful_cell(const JsonValue& service, const JsonValue& endpoint) {
-    if (!service.at("has_database").is_null() && !service.flag("has_database")) return "";
+    if (!service.flag("has_database")) return "";
     return health_cell(endpoint.text("stateful"));
 }
 
-/// "40% limited by load". An older daemon reports no cap.
+/// "40% limited by load".
 std::string share_cell(const JsonValue& endpoint) {
     const std::string cap = endpoint.text("cap");
     const bool limited = !cap.empty() || endpoint.number("limit").value_or(1) < 1;
@@ -340,8 +339,7 @@ void show_automatic_failovers(Context& c, const JsonValue& report, bool chosen, 
     for (const JsonValue& s : requested) {
         const JsonValue automatic = s.at("automatic_failover");
         const std::string why = automatic.text("why_not");
-        const bool configured =
-            automatic.flag("approval_required") || why.ends_with("as configured"); // older daemons
+        const bool configured = automatic.flag("approval_required");
         const bool has_alarm =
             stated.rest_of(s.text("name"), "automatic failover is not ready: " + why).empty();
         if (automatic.flag("ready")) ready[automatic.text("node")].push_back(s.text("name"));

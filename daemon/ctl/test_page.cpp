@@ -21,7 +21,6 @@ int run_test_page(Context& c) {
     const Answer answer =
         c.client.post("/v1/test-page", daemon::json_object({{"timeout", c.text("timeout")}}),
                       std::chrono::ceil<Client::Patience>(timeout) + 2min);
-    if (answer.status == 404) return complain(c, "The running fairwayd is too old for test-page.", refused);
     if (!answer.ok()) return complain(c, answer);
     if (c.json) c.terminal.document(answer.body.pretty());
     else show_test_pages(c, answer.body.at("alertmanagers"));

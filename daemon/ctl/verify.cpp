@@ -22,7 +22,6 @@ Verified without_baseline(const Context& c, const Answer& answer) {
     if (!answer.reached)
         return {has_no_listener(c.client.place()) ? Result::no_daemon : Result::error,
                 "cannot reach fairwayd on " + c.client.place() + ": " + answer.text};
-    if (answer.status == 404) return {Result::unsupported, "the running fairwayd is too old for --verify"};
     return {Result::error, "HTTP " + std::to_string(answer.status) + ": " + answer.body.text("error")};
 }
 
@@ -60,9 +59,7 @@ void ask_engine(Context& c, nlohmann::ordered_json request, const policies::Prob
         "/v1/compare", request.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace),
         Client::reload);
     if (!answer.ok() || !answer.body.flag("loads")) {
-        const char* why = answer.ok()            ? "cannot load this file yet"
-                          : answer.status == 400 ? "is too old"
-                                                 : "has not responded";
+        const char* why = answer.ok() ? "cannot load this file yet" : "has not responded";
         result.unverified.push_back(
             {.target = "the answers",
              .error = std::string("they are not previewed, because the running fairwayd ") + why});
@@ -114,7 +111,7 @@ Verified verify_candidate(Context& c, const Model& candidate, const Comparison& 
 }
 
 nlohmann::ordered_json verification_json(const Verified& v) {
-    constexpr std::array words{"passed", "failed", "no_daemon", "unsupported", "error"};
+    constexpr std::array words{"passed", "failed", "no_daemon", "error"};
     return {{"result", words.at(static_cast<std::size_t>(v.result))},
             {"error", v.error.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(v.error)},
             {"probed", v.probed},

@@ -8,7 +8,7 @@
 namespace fairway::ctl {
 
 struct Verified {
-    enum class Result : std::uint8_t { passed, failed, no_daemon, unsupported, error };
+    enum class Result : std::uint8_t { passed, failed, no_daemon, error };
     Result result = Result::error;
     std::string error{}; ///< why nothing was verified
     std::size_t probed = 0;

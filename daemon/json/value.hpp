@@ -12,7 +12,7 @@ namespace fairway::daemon {
 using fairway::JsonValue;
 
 /// An object as text: {"service":"a.example.com","force":true}. Empty texts and flags that are not set
-/// are left out, so that an older daemon is only asked for what is wanted.
+/// are left out.
 using JsonField = std::pair<const char*, std::variant<std::string, bool, std::map<std::string, unsigned>>>;
 std::string json_object(const std::vector<JsonField>& fields);
 

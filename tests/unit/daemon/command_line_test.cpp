@@ -398,7 +398,6 @@ namespace {
 struct Crowded {
     Scratch scratch;
     std::string path = (scratch.path / "s").string();
-    std::atomic<bool> older = false; ///< reports no `has_database`
     HttpServer server{listen_unix(path), [this](const HttpRequest& r) {
                           return HttpResponse{200, r.path == "/v1/status" ? status() : what_if()};
                       }};
@@ -411,7 +410,7 @@ struct Crowded {
     }
     std::string service(int n, const std::string& name) const {
         const std::string database = n == 300 ? R"(,"has_database":true)" : R"(,"has_database":false)";
-        return R"({"name":)" + name + (older ? "" : database) +
+        return R"({"name":)" + name + database +
                (n == 400 ? R"(,"state":"all down: last_good")" : R"(,"state":"serving")") +
                (n == 300 ? R"(,"switch":{"id":"s300.test:e1:west","step":"awaiting approval"})" : "") +
                R"(,"trouble":"warning","automatic_failover":{"why_not":"no standby can take over"},
@@ -487,6 +486,4 @@ TEST_CASE("the STATEFUL column is empty for a service without a database") {
     };
     CHECK(cell("s300") == "healthy");
     CHECK(cell("s100") == "       ");
-    daemon.older = true;
-    CHECK(cell("s100") == "healthy");
 }
