@@ -32,15 +32,9 @@ std::vector<std::string> zone_texts(const std::vector<Name>& zones) {
 }
 
 policies::NodeZones reported_zones(const ZoneNumbers& told) {
-    policies::NodeZones node{.complete = told.statuses.has_value()};
-    if (told.statuses) {
-        for (const auto& [name, status] : *told.statuses)
-            if (const auto zone = Name::parse(name)) node.zones[*zone] = status;
-        return node;
-    }
-    for (const auto& one : told.all)
-        if (const auto zone = Name::parse(one.zone))
-            node.zones[*zone] = {.transfers = true, .offers = one.version.content != 0};
+    policies::NodeZones node;
+    for (const auto& [name, status] : told.statuses)
+        if (const auto zone = Name::parse(name)) node.zones[*zone] = status;
     return node;
 }
 
@@ -310,9 +304,8 @@ std::vector<SecondaryVitals> ZoneVersions::vitals() const {
 ZoneNumbers ZoneVersions::numbers() const {
     ZoneNumbers numbers;
     for (const auto& [zone, version] : versions()) numbers.all.push_back({zone.to_string(), version.ours});
-    auto& statuses = numbers.statuses.emplace();
     for (const auto& [zone, digest] : *digests_) {
-        policies::ZoneStatus& status = statuses[zone.to_string()];
+        policies::ZoneStatus& status = numbers.statuses[zone.to_string()];
         if (newest_) status = newest_->status(zone);
         status.digest = digest;
         status.frozen = view_.frozen.contains(zone);

@@ -39,7 +39,7 @@ enum class Breadth : std::uint8_t {
     everywhere, ///< The check began to fail in all sites together, so the fault may be the node's.
 };
 
-/// What qualifies a vote. Older nodes send none of it.
+/// What qualifies a vote.
 struct VoteEvidence {
     ProbeFailure failure{};
     Breadth breadth = Breadth::single;

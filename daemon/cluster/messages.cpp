@@ -177,8 +177,6 @@ template<class A> void transfer_votes(A& a, auto& m, std::vector<Override>& over
         a.clock(s.clock);
     });
 
-    // Format 1 ends here. Older nodes ignore the rest, and do not send it.
-    if (a.at_end()) return;
     bool announces = m.announcement.has_value();
     a(announces);
     if constexpr (A::reads)
@@ -196,54 +194,36 @@ template<class A> void transfer_votes(A& a, auto& m, std::vector<Override>& over
     }
 }
 
+/// Every section is written. 0.6.0 omits those at the end that are empty.
+void transfer_sections(auto& a, auto& m, std::vector<Override>& steering) {
+    const auto for_services = [&](auto transfer_hooks) {
+        if (!m.announcement || a.at_end()) return;
+        for (auto& [service, hooks] : m.announcement->hooks) transfer_hooks(hooks);
+    };
+    if (a.at_end()) return;
+    a.list(steering, 10, [&](auto& o) {
+        for (const unsigned format : {1U, 2U, 3U}) transfer_record(a, o, format);
+    });
+    for_services([&](auto& hooks) { a.list(hooks.preflights, 2, [&](auto& fails) { a(fails); }); });
+    if (m.announcement && !a.at_end()) a(m.announcement->pair);
+    for_services([&](auto& hooks) { a(hooks.alone); });
+    if (m.announcement && !a.at_end()) a(m.announcement->short_of_space);
+    for_services([&](auto& hooks) { a.list(hooks.untested, 1, [&](auto& datacenter) { a(datacenter); }); });
+    if (a.at_end()) return;
+    for (auto& b : m.votes.ballots) transfer_evidence(a, b);
+    if (m.announcement) a.list(m.announcement->orders, 2, [&](auto& order) { a(order); });
+    if (a.at_end()) return;
+    for (auto& o : m.votes.seen) transfer_store_facts(a, o);
+    for_services([&](auto& hooks) { a(hooks.stays); });
+}
+
 template<class A> void transfer(A& a, Is<Votes> auto& message) {
     auto& m = message.said;
-    // An older node would refuse the whole message for a kind of override that it does not know.
+    // The overrides that steer have a list of their own.
     std::vector<Override> overrides, steering;
     for (const Override& o : m.records.overrides) (o.steers() ? steering : overrides).push_back(o);
     transfer_votes(a, m, overrides);
-    const auto has_findings = [](const auto& of_service) { return !of_service.second.preflights.empty(); };
-    const auto has_untested = [](const auto& of_service) { return !of_service.second.untested.empty(); };
-    const auto has_evidence = [](const Ballot& b) { return b.evidence.is_allocated(); };
-    const auto has_store_facts = [](const Observation& o) { return o.facts->store.is_allocated(); };
-    const auto would_stay = [](const auto& of_service) { return of_service.second.stays; };
-    const bool stays = m.announcement && std::ranges::any_of(m.announcement->hooks, would_stay);
-    const bool stores = stays || std::ranges::any_of(m.votes.seen, has_store_facts);
-    const bool evidence = stores || std::ranges::any_of(m.votes.ballots, has_evidence) ||
-                          (m.announcement && !m.announcement->orders.empty());
-    const bool untested =
-        m.announcement && (evidence || std::ranges::any_of(m.announcement->hooks, has_untested));
-    const bool short_of_space = untested || (m.announcement && m.announcement->short_of_space);
-    const bool pair = short_of_space || (m.announcement && m.announcement->pair);
-    const bool preflights =
-        pair || (m.announcement && std::ranges::any_of(m.announcement->hooks, has_findings));
-    if (A::reads ? !a.at_end() : !steering.empty() || preflights || evidence)
-        a.list(steering, 10, [&](auto& o) {
-            for (const unsigned format : {1U, 2U, 3U}) transfer_record(a, o, format);
-        });
-    // Format 3 ends here.
-    if (A::reads ? m.announcement && !a.at_end() : preflights)
-        for (auto& [service, hooks] : m.announcement->hooks)
-            a.list(hooks.preflights, 2, [&](auto& fails) { a(fails); });
-    // Format 6 ends here.
-    if (A::reads ? m.announcement && !a.at_end() : pair) {
-        a(m.announcement->pair);
-        for (auto& [service, hooks] : m.announcement->hooks) a(hooks.alone);
-    }
-    // Format 8 ends here.
-    if (A::reads ? m.announcement && !a.at_end() : short_of_space) a(m.announcement->short_of_space);
-    // Format 9 ends here.
-    if (A::reads ? m.announcement && !a.at_end() : untested)
-        for (auto& [service, hooks] : m.announcement->hooks)
-            a.list(hooks.untested, 1, [&](auto& datacenter) { a(datacenter); });
-    if (A::reads ? !a.at_end() : evidence) {
-        for (auto& b : m.votes.ballots) transfer_evidence(a, b);
-        if (m.announcement) a.list(m.announcement->orders, 2, [&](auto& order) { a(order); });
-    }
-    if (A::reads ? !a.at_end() : stores)
-        for (auto& o : m.votes.seen) transfer_store_facts(a, o);
-    if (A::reads ? m.announcement && !a.at_end() : stays)
-        for (auto& [service, hooks] : m.announcement->hooks) a(hooks.stays);
+    transfer_sections(a, m, steering);
     if constexpr (A::reads) {
         m.records.overrides = std::move(overrides);
         std::ranges::move(steering, std::back_inserter(m.records.overrides));
@@ -270,21 +250,16 @@ template<class A> void transfer(A& a, Is<ServiceAnswers> auto& answers) {
 }
 
 template<class A> void transfer(A& a, Is<ZoneStatus> auto& s) {
-    ZoneDigest digest = s.digest.value_or(ZoneDigest());
-    a.fixed(digest.records), a.fixed(digest.keys);
-    a.list(digest.published, 8, [&](auto& key) { a.fixed(key); });
+    a.fixed(s.digest.records), a.fixed(s.digest.keys);
+    a.list(s.digest.published, 8, [&](auto& key) { a.fixed(key); });
     bool unread = s.unread != 0;
     a.flags(s.transfers, s.offers, s.frozen, unread), a.fixed(s.last.digest), a.fixed(s.last.serial);
     if (unread) a(s.unread);
-    if constexpr (A::reads) s.digest = std::move(digest);
 }
 
 template<class A> void transfer(A& a, Is<ZoneNumbers> auto& zones) {
     a.list(zones.all, 9, [&](auto& z) { a(z.zone), a.fixed(z.version.content), a.fixed(z.version.serial); });
-    // Format 4 ends here.
-    if constexpr (A::reads)
-        if (!a.at_end()) zones.statuses.emplace();
-    if (zones.statuses) a.list(*zones.statuses, 31, [&](auto& status) { transfer(a, status); });
+    a.list(zones.statuses, 31, [&](auto& status) { transfer(a, status); });
 }
 
 void transfer(auto& a, Is<Incidents> auto& incidents) {
@@ -306,16 +281,16 @@ void transfer(auto&, Is<NotKnown> auto&) {}
 
 /// The one layout of all commands. Those that no node forwards are `invalid`.
 struct FlatCommand {
-    enum class Kind : std::uint8_t { failover, failback, approve, move, abort, invalid };
+    enum class Kind : std::uint8_t { failover, failback, approve, move, abort, retry_rejoin, invalid };
     Kind kind = Kind::invalid;
     std::string subject{}, to{};
     bool dry_run = false, two_primaries = false, unknown = false, without_cluster = false, force = false;
-    bool unhealthy = false; ///< an older node ignores it, and refuses the command
+    bool unhealthy = false;
 };
 
-/// A retry of a rejoin travels as the approval of a switch that cannot exist, which an older node refuses in
-/// good order.
-constexpr std::string_view rejoin_of = "rejoin of ";
+/// The retry of a rejoin and the dry run of a failover are sent as the approval of a switch that cannot exist,
+/// because 0.6.0 reads them only in that form. Their real kinds are read too, so the next release can send those.
+constexpr std::string_view rejoin_of = "rejoin of ", failover_dry_run_of = "dry run of the failover of ";
 
 FlatCommand flatten(const Command& command) {
     using Kind = FlatCommand::Kind;
@@ -347,19 +322,17 @@ FlatCommand flatten(const Command& command) {
 
 decltype(Command::what) unflatten(const FlatCommand& c) {
     using Kind = FlatCommand::Kind;
+    const auto failover = [&](std::string service, bool dry_run) {
+        return Failover{std::move(service), c.to, false, c.two_primaries, c.unknown, c.unhealthy, dry_run};
+    };
     switch (c.kind) {
-    case Kind::failover: return Failover{c.subject, c.to, false, c.two_primaries, c.unknown, c.unhealthy};
+    case Kind::failover: return failover(c.subject, c.dry_run);
+    case Kind::retry_rejoin: return RetryRejoin{c.subject};
     case Kind::failback: return Failback{c.subject, c.unhealthy};
     case Kind::approve:
         if (c.subject.starts_with(rejoin_of)) return RetryRejoin{c.subject.substr(rejoin_of.size())};
         if (c.subject.starts_with(failover_dry_run_of))
-            return Failover{c.subject.substr(failover_dry_run_of.size()),
-                            c.to,
-                            false,
-                            c.two_primaries,
-                            c.unknown,
-                            c.unhealthy,
-                            true};
+            return failover(c.subject.substr(failover_dry_run_of.size()), true);
         return Approve{c.subject, c.dry_run, c.two_primaries, c.unknown, c.without_cluster, c.unhealthy};
     case Kind::move: return Move{c.subject, c.to, c.dry_run, c.unhealthy};
     default: return Abort{c.subject, c.force};
@@ -368,7 +341,7 @@ decltype(Command::what) unflatten(const FlatCommand& c) {
 
 template<class A> void transfer(A& a, Is<Order> auto& o) {
     FlatCommand c = flatten(o.command);
-    a(o.number), a.enumerator(c.kind, FlatCommand::Kind::abort), a(o.command.operator_name, c.subject, c.to);
+    a(o.number), a.enumerator(c.kind, FlatCommand::Kind::retry_rejoin), a(o.command.operator_name, c.subject, c.to);
     a.flags(o.command.while_frozen, c.dry_run, c.two_primaries, c.unknown, c.without_cluster, c.force,
             c.unhealthy);
     if (A::reads ? !a.at_end() : !o.command.reason.empty()) a(o.command.reason);

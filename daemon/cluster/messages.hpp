@@ -49,8 +49,7 @@ struct Heartbeat {
     std::uint64_t answers = 0; ///< fingerprint of what all services answer (L29)
     WallTime clock{};          ///< to notice a wrong one; nothing is ordered by it
     std::uint64_t token = 0;   ///< the highest that a hook has had, as far as the sender knows (L28)
-    std::uint64_t routing =
-        0; ///< fingerprint of where each client network is sent; 0: none, or an older node
+    std::uint64_t routing = 0; ///< fingerprint of where each client network is sent; 0: none
 };
 
 /// It ends on purpose: its last votes count for a while.
@@ -61,7 +60,7 @@ struct ServiceAnswers {
     struct One {
         std::uint64_t service = 0;
         std::uint32_t answer = 0;
-        std::uint32_t routing = 0; ///< policies/choose/routing_digest.hpp; 0: none, or an older node
+        std::uint32_t routing = 0; ///< policies/choose/routing_digest.hpp; 0: none
         bool operator==(const One&) const = default;
     };
     std::vector<One> all; ///< sorted by service
@@ -72,9 +71,6 @@ struct Order {
     std::uint64_t number = 0;
     policies::Command command;
 };
-/// An older node would ignore the flag of a failover's dry run, and fail over. So the dry run travels as the
-/// approval of a switch with this prefix, which cannot exist, and an older node refuses it.
-inline constexpr std::string_view failover_dry_run_of = "dry run of the failover of ";
 struct OrderEnd {
     std::uint64_t number = 0;
     policies::CommandResult result;
@@ -88,8 +84,7 @@ struct ZoneNumbers {
         bool operator==(const One&) const = default;
     };
     std::vector<One> all;
-    /// Of all its zones, by name. Unset: an older node.
-    std::optional<std::map<std::string, policies::ZoneStatus>> statuses{};
+    std::map<std::string, policies::ZoneStatus> statuses{}; ///< of all its zones, by name
     bool operator==(const ZoneNumbers&) const = default;
 };
 

@@ -355,14 +355,9 @@ void Peers::take(NodeIndex n, const Order& order) {
     send(n, OrderEnd{order.number, result});
 }
 
-void Peers::take(NodeIndex n, const OrderEnd& end) {
+void Peers::take(NodeIndex, const OrderEnd& end) {
     const auto spent = ordered_.extract(end.number); // its timer may be what called us
-    CommandResult result = end.result;
-    if (!result.accepted && result.message.find(failover_dry_run_of) != std::string::npos)
-        result.message =
-            cluster_.nodes[n].name +
-            " would run this failover, and its version has no --dry-run for it. Nothing was changed.";
-    if (spent) spent.mapped().done(result);
+    if (spent) spent.mapped().done(end.result);
 }
 
 // ---- who is heard

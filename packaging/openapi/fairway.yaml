@@ -756,7 +756,7 @@ components:
           required: [passing, failing]
           properties:
             passing: {type: array, items: {type: string}}
-            failing: {type: array, items: {type: object, required: [node, error], properties: {node: {type: string}, error: {type: string, description: "empty if the node is too old to send it"}}}}
+            failing: {type: array, items: {type: object, required: [node, error], properties: {node: {type: string}, error: {type: string}}}}
         last:
           type: object
           nullable: true

@@ -263,15 +263,10 @@ std::string Engine::State::others_do(const Override& o) const {
     if (!votes || o.this_node) return {};
     const NodeSet all = static_cast<NodeSet>((std::uint64_t{1} << votes.cluster.nodes.size()) - 1),
                   others = all & ~only(votes.self());
-    NodeSet older = 0;
-    for (NodeIndex n = 0; n < votes.peers.size() && o.steers(); ++n)
-        if (!votes.peers[n].announced) older |= static_cast<NodeSet>(only(n) & others & votes.present());
-    const NodeSet heard = others & votes.present() & ~older, away = others & ~votes.present();
+    const NodeSet heard = others & votes.present(), away = others & ~votes.present();
     std::string text;
     if (heard != 0)
         text = ". " + votes.names(heard) + (std::popcount(heard) > 1 ? " do" : " does") + " the same";
-    if (older != 0)
-        text += ". It has no effect on " + votes.names(older) + ", because the version there is older";
     if (away != 0)
         text += ". " + votes.names(away) + (std::popcount(away) > 1 ? " are" : " is") +
                 " unreachable, and will receive it later";

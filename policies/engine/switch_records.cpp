@@ -72,9 +72,8 @@ void RecordSync::share_progress(const ServiceState& s) {
     if (auto progress = progress_document(s, model_)) outgoing_.documents.push_back(std::move(*progress));
 }
 
-/// The record updates a copy that this node knows. It revives no switch, because an older node may have ended
-/// that without a record. Only a switch whose fenced primary is still down comes back, for an
-/// operator.
+/// The record updates a copy that this node knows. It revives no switch, because the record of its end may be
+/// missing. Only a switch whose fenced primary is still down comes back, for an operator.
 void RecordSync::take_step(ServiceIndex index, const SharedDocument& document) {
     const ServiceState& s = engine_.services[index];
     const std::string title = model_.services[index].title();

@@ -111,7 +111,7 @@ struct Assembly {
         bool runbook = false;             ///< it says that it runs the hooks
         std::string version{};
         std::optional<Duration> clock{};
-        std::optional<Announcement> announced{}; ///< unset: it has an older version
+        std::optional<Announcement> announced{}; ///< unset: not heard since the start
         Instant introduced{}; ///< it last sent all that it knows, as it does on each new connection
         struct ActiveSite {
             std::string datacenter;

@@ -25,8 +25,7 @@ std::vector<ZoneVoter> zone_voters(const Name& zone, const ZoneVoter& own, const
         const auto found = its->zones.find(zone);
         if (found == its->zones.end() || !found->second.transfers) continue;
         const ZoneStatus& s = found->second;
-        voters.push_back(
-            {node, s.digest ? s.digest->value() : own.digest, s.last, s.offers, s.frozen, s.unread});
+        voters.push_back({node, s.digest.value(), s.last, s.offers, s.frozen, s.unread});
     }
     return voters;
 }

@@ -21,8 +21,8 @@ struct ZoneOffer {
 
 /// What a node reports of one of its zones.
 struct ZoneStatus {
-    std::optional<ZoneDigest> digest{}; ///< unset: an older node, which counts as agreeing
-    bool transfers = false;             ///< the zone has `transfer`, and its key file is usable
+    ZoneDigest digest{};
+    bool transfers = false; ///< the zone has `transfer`, and its key file is usable
     bool offers = false;
     bool frozen = false; ///< an override with --this-node holds one of its answers
     ZoneOffer last{};
@@ -32,7 +32,6 @@ struct ZoneStatus {
 
 struct NodeZones {
     std::map<Name, ZoneStatus> zones{};
-    bool complete = false; ///< false: an older node, which reports only the zones with `transfer`
 };
 
 /// How much of its cluster a node reaches.

@@ -27,12 +27,10 @@ std::string difference_text(const std::string& node, const std::vector<Name>& re
 
 ZoneDifferences compare_zones(const ZoneDigests& own, const NodeZones& other) {
     ZoneDifferences found;
-    if (!other.complete) return found;
     for (const auto& [zone, digest] : own)
         if (!other.zones.contains(zone)) found.records.push_back(zone);
     for (const auto& [zone, status] : other.zones) {
-        if (!status.digest) continue;
-        const ZoneDigest& theirs = *status.digest;
+        const ZoneDigest& theirs = status.digest;
         const auto ours = own.find(zone);
         if (ours == own.end() || ours->second.records != theirs.records) found.records.push_back(zone);
         if (ours == own.end() || ours->second.keys == theirs.keys) continue;

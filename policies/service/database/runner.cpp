@@ -19,8 +19,8 @@ namespace fairway::policies {
 
 namespace {
 
-/// An older node announces nothing, and is able if it has the runbook. So is any node where there are no
-/// hooks.
+/// Where there are no hooks, every node is able. A node whose announcement has not arrived is judged by its
+/// hello.
 Announcement::Hooks hooks_of(NodeIndex n, const ServiceState& s, const ServiceContext& c) {
     if (n == c.votes->self()) return own_hooks(s, c);
     if (c.votes->cluster.nodes[n].witness) return {Ability::witness};
@@ -239,6 +239,7 @@ const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const Service
 bool yields_to(const Assembly::Elsewhere& other, const Switch& own, const ServiceState& s,
                const ServiceContext& c) {
     if (!void_reason(other.is, s, c).empty() && other.is.service == c.service.title()) return false;
+    // A switch may be known from etcd before its node is. Both nodes must still rank the two alike.
     const bool announces = c.votes->peers[other.node].announced.has_value();
     const auto rank = [&](const Switch& w, NodeIndex node) {
         const Ability ability = announces ? ability_for(node, w.to, s, c) : Ability::able;

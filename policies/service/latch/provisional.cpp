@@ -9,13 +9,6 @@ namespace fairway::policies {
 
 namespace {
 
-/// An older node neither confirms nor refutes a move, so with one in the cluster every move binds.
-bool hears_older_node(const Assembly& votes) {
-    for (NodeIndex n = 0; n < votes.peers.size(); ++n)
-        if (n != votes.self() && votes.is_present(n) && !votes.peers[n].announced) return true;
-    return false;
-}
-
 bool is_left_by_all(const ServiceState& s, const ServiceContext& c, EndpointIndex from) {
     if (s.endpoints[from].excluded) {
         const Override* order = ruling_override(c, from);
@@ -34,7 +27,7 @@ bool is_left_by_all(const ServiceState& s, const ServiceContext& c, EndpointInde
 } // namespace
 
 bool is_backed(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
-    if (!c.votes || !s.latch.active || hears_older_node(*c.votes)) return true;
+    if (!c.votes || !s.latch.active) return true;
     if (s.latch.provisional && s.latch.provisional->agreed == to)
         return false; // it returns, which is no news
     return is_left_by_all(s, c, s.latch.provisional ? s.latch.provisional->agreed : *s.latch.active);
@@ -51,8 +44,7 @@ bool review_provisional(LatchDecision& d, const ServiceState& s, const ServiceCo
                   "the other name servers have kept it in " + c.datacenter(agreed) + ", which is healthy",
                   false};
     else // Nodes that find the agreed place down move the service themselves.
-        d.confirmed = !c.votes || c.votes->are_majority(s.latch.backers | only(c.votes->self())) ||
-                      hears_older_node(*c.votes);
+        d.confirmed = !c.votes || c.votes->are_majority(s.latch.backers | only(c.votes->self()));
     // From the next turn on, the site has the clients and keeps them (L10).
     if (d.move && !movable_here(s.endpoints[agreed])) d.notes.due.push_back(c.now.mono + 1ms);
     return d.move.has_value();

@@ -29,6 +29,14 @@ void check_bytes(const PeerMessage& message, const std::string& expected) {
     CHECK(hex(encode(*read, now)) == expected);
 }
 
+/// 0.6.0 writes `released`, without the empty sections at the end. Both forms are read alike.
+void check_votes(const Votes& message, const std::string& released, const std::string& empty_sections) {
+    check_bytes(message, released + empty_sections);
+    const auto read = decode(encode(message, now).substr(0, released.size() / 2), now);
+    REQUIRE(read);
+    CHECK(hex(encode(*read, now)) == released + empty_sections);
+}
+
 Override full_override() {
     return {.id = "id",
             .kind = Override::Kind::freeze,
@@ -100,39 +108,31 @@ TEST_CASE("votes have their released bytes") {
         m.said.votes.seen.push_back(observation(v));
     }
     m.said.votes.objections = {{200, 15, 0x0109}};
-    check_bytes(m, "03010500043412f0a204093412e0c508123412d0e80c233412c08b114034120100008001c8010f090105ac02"
+    check_votes(m, "03010500043412f0a204093412e0c508123412d0e80c233412c08b114034120100008001c8010f090105ac02"
                    "021f0164b0ea01904ec3fe04016301790780808080808080801008e80790a10f000000000000e03f00000000"
                    "0000084080897aac02021f0164b0ea01904e8dd4040163017980808080808080801090a10f00000000000008"
                    "4080897aac02021f0164b0ea01904ef4670163017907808080808080808010000000000000e03f0000000000"
                    "000840ac02021f0164b0ea01904e90f8030163017908e80790a10f000000000000e03f0000000000000840ac"
                    "02021f0164b0ea01904e8083050163017980897a00000000000000016c01730175016e19016c01730175016e"
-                   "0c016c01730175016e0c016c01730175016e10016c01730175016e1f");
+                   "0c016c01730175016e0c016c01730175016e10016c01730175016e1f",
+                "0000000000000000000000");
 }
 
 TEST_CASE("shared records have their released bytes in node messages") {
-    check_bytes(records(),
+    check_votes(records(),
                 "030000000004040269640473686f700465617374037461670377687903616e6102316180ade20480c8ceb40d"
                 "0f02023066023262020000000000000000000400020000000000000000000100020000000000000000000200"
                 "020473686f700477657374ac0203617069046561737401020473686f7004776573740237300874696d656c69"
                 "6e65010921036170690465617374000000000000000001387b226b6579223a22656e64732f73686f70222c22"
                 "746167223a223766222c226f72646572223a322c22626f6479223a7b226e223a2d317d7d02626f0000000102"
-                "6575ad02000000010465617374020265750275730000");
+                "6575ad02000000010465617374020265750275730000",
+                "00");
 }
 
-TEST_CASE("a message of format 1 is the beginning of the same message in format 2") {
-    constexpr std::size_t format_1_size = 153; // as f05b147 writes it
-    const std::string bytes = encode(records(), now).substr(0, format_1_size);
-    const auto read = decode(bytes, now);
-    REQUIRE(read);
-    CHECK(encode(*read, now).starts_with(bytes));
-    const auto& got = std::get<Votes>(*read).said.records;
-    CHECK(got.latches.at(0) == SharedLatch{"shop", "west", 300});
-    CHECK((got.documents.empty() && got.claims.at(0).superseded.empty()));
-}
-
-TEST_CASE("overrides that steer follow everything that an older node reads") {
+TEST_CASE("overrides that steer follow the other records") {
     Votes m = records();
-    const std::string older = encode(m, now);
+    std::string others = encode(m, now);
+    others.pop_back(); // the number of overrides that steer
     policies::Override shift{
         .id = "weight:shop", .kind = policies::Override::Kind::weight, .scope = {.service = "shop"}};
     shift.since = shift.expires = now.wall;
@@ -140,7 +140,7 @@ TEST_CASE("overrides that steer follow everything that an older node reads") {
     shift.step = 3;
     m.said.records.overrides.insert(m.said.records.overrides.begin(), shift);
     const std::string bytes = encode(m, now);
-    CHECK(bytes.starts_with(older));
+    CHECK(bytes.starts_with(others));
     const auto read = decode(bytes, now);
     REQUIRE(read);
     const auto& got = std::get<Votes>(*read).said.records.overrides.back();
@@ -152,16 +152,16 @@ TEST_CASE("holds, switches and announcements have their released bytes") {
     m.said.holds = {{"shop", "east", 90s}};
     m.said.switches = {{{"shop", Stored{Stored::Fields{{"service", {std::string("shop")}}}}}, now.wall}};
     m.said.announcement = {{{"shop", {Ability::asks, true}}}, false, {{"checks", 0x0102030405060708}}};
-    check_bytes(m, "0300000000000000010473686f7004656173748095f52a01127b2273657276696365223a2273686f70227d00"
-                   "65cd1d0000000001010106636865636b730807060504030201010473686f70030100");
+    check_votes(m, "0300000000000000010473686f7004656173748095f52a01127b2273657276696365223a2273686f70227d00"
+                   "65cd1d0000000001010106636865636b730807060504030201010473686f70030100",
+                "0000000000000000");
 }
 
-TEST_CASE("the announcement of a pair follows what older nodes read") {
+TEST_CASE("the announcement of a pair has its released bytes") {
     Votes m;
     m.said.announcement = {.hooks = {{"shop", {.ability = Ability::able, .automatic = true}}}};
-    const std::string older = hex(encode(m, now));
     m.said.announcement->pair = m.said.announcement->hooks["shop"].alone = true;
-    check_bytes(m, older + "00000101");
+    check_votes(m, "03000000000000000000010000010473686f7004010000000101", "00000000");
     const Announcement read = *std::get<Votes>(*decode(encode(m, now), now)).said.announcement;
     CHECK(read.pair);
     CHECK(read.hooks.at("shop").alone);
@@ -174,14 +174,13 @@ TEST_CASE("the other node messages have their released bytes") {
     check_bytes(Heartbeat{5, 77, now.wall, 300}, "04050000004d000000000000000065cd1d00000000ac02");
     check_bytes(Goodbye{}, "05");
     check_bytes(ServiceAnswers{{{1, 2}}}, "0601010000000000000002000000");
-    check_bytes(ZoneNumbers{{{"gtm", {3, 4}}}}, "09010367746d0300000004000000");
     const policies::ZoneStatus zone{policies::ZoneDigest{5, 6, {7}}, true, false, true, {8, 9}};
-    check_bytes(ZoneNumbers{{{"gtm", {3, 4}}}, {{{"gtm", zone}}}},
+    check_bytes(ZoneNumbers{{{"gtm", {3, 4}}}, {{"gtm", zone}}},
                 "09010367746d0300000004000000010367746d05000000000000000600000000000000"
                 "01070000000000000005080000000000000009000000");
     policies::ZoneStatus outdated = zone;
     outdated.unread = 2;
-    check_bytes(ZoneNumbers{{{"gtm", {3, 4}}}, {{{"gtm", outdated}}}},
+    check_bytes(ZoneNumbers{{{"gtm", {3, 4}}}, {{"gtm", outdated}}},
                 "09010367746d0300000004000000010367746d05000000000000000600000000000000"
                 "0107000000000000000d08000000000000000900000002");
     check_bytes(OrderEnd{7, {true, "ok", {"a", "b"}}}, "080701026f6b0201610162");

@@ -1,4 +1,5 @@
 // What nodes say to each other: it arrives as it was sent, and nothing that is broken does harm.
+#include "daemon/base/releases.hpp"
 #include "daemon/cluster/messages.hpp"
 #include "policies/commands.hpp"
 
@@ -158,7 +159,7 @@ TEST_CASE("every flag in the description of a forwarded command arrives") {
         }
 }
 
-TEST_CASE("a forwarded dry run keeps its reason, and is no failover for an older node") {
+TEST_CASE("a forwarded dry run keeps its reason, and is no failover for 0.6.0") {
     const Order order{7,
                       {Failover{.service = "shop", .to = "west", .accept_unknown = true, .dry_run = true},
                        "ana", false, "test"}};
@@ -170,6 +171,29 @@ TEST_CASE("a forwarded dry run keeps its reason, and is no failover for an older
     const auto kind = [](const Order& o) { return encode(o, now).at(2); };
     CHECK(kind(order) == kind({7, {Approve{}}}));
     CHECK(kind(order) != kind({7, {Failover{}}}));
+}
+
+TEST_CASE("the retry of a rejoin and the dry run of a failover are read by their real kinds") {
+    const auto with_kind = [](const Order& order, char kind) {
+        std::string bytes = encode(order, now);
+        bytes.at(2) = kind;
+        return decode(bytes, now);
+    };
+    const Order move{7, {Move{"shop", "west", true}}};
+    const Command dry_run = std::get<Order>(with_kind(move, 0).value()).command;
+    const auto& f = std::get<Failover>(dry_run.what);
+    CHECK((f.dry_run && f.service == "shop" && f.to == "west"));
+    const Command retry = std::get<Order>(with_kind(move, 5).value()).command;
+    CHECK(std::get<RetryRejoin>(retry.what).service == "shop");
+    CHECK_FALSE(with_kind(move, 6));
+}
+
+TEST_CASE("only a release before the previous one is too old") {
+    for (const char* version : {"0.1.0", "0.1.0+20261225T082434.f05b147", "0.5.0+20270103T144030.91f03ac", "0.5.10"})
+        CHECK(is_too_old(version));
+    for (const char* version : {"0.60.0", "1.0.0+20280101T000000.1234567", "", "main", "0.5"})
+        CHECK_FALSE(is_too_old(version));
+    CHECK_FALSE(is_too_old(std::string(oldest_supported_release) + "+20270104T120000.d11a66d"));
 }
 
 TEST_CASE("what a later version says is passed over: other kinds, and what stands behind the known fields") {

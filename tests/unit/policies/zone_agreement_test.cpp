@@ -55,7 +55,7 @@ ClusterView view_of(const std::vector<ZoneStatus>& others) {
     ClusterView view;
     for (const ZoneStatus& status : others)
         view.nodes["ns" + std::to_string(view.nodes.size() + 2)] =
-            std::make_shared<const NodeZones>(NodeZones{{{apex(), status}}, status.digest.has_value()});
+            std::make_shared<const NodeZones>(NodeZones{{{apex(), status}}});
     return view;
 }
 
@@ -145,11 +145,9 @@ TEST_CASE("nodes that reach each other always offer exactly one content") {
     }
 }
 
-TEST_CASE("an older node agrees, and one that cannot transfer the zone has no vote") {
-    const ZoneStatus older{.transfers = true, .offers = true}, unable{ZoneDigest{2}};
-    CHECK(offers(having(1, 1, 90), {having(2, 2, 100), older}));
+TEST_CASE("a node that cannot transfer the zone has no vote") {
+    const ZoneStatus unable{ZoneDigest{2}};
     CHECK(offers(having(1, 1, 90), {unable, unable}));
-    CHECK(verdict(having(1, 1, 90), view_of({having(2, 2, 100), older})).superseded == 0);
 }
 
 TEST_CASE("a node with a freeze of its own leaves the zone to one without") {
@@ -210,8 +208,7 @@ TEST_CASE("a difference raises an alarm after a rollout, and keys with nothing i
     CHECK(alarms(steps[4], {steps[1]}, 40s) == "keys");
     CHECK(alarms(steps[4], {steps[1]}, 1h) == "keys");
     CHECK(alarms({1}, {ZoneDigest{2}}, 10min) == "zones");
-    CHECK(alarms({1}, {.transfers = true}, 1h).empty());
-    CHECK(compare_zones({{apex(), {}}}, {.complete = true}).records.size() == 1);
+    CHECK(compare_zones({{apex(), {}}}, {}).records.size() == 1);
 }
 
 TEST_CASE("a withheld zone is a late warning while another node offers it, and critical when none does") {
