@@ -45,28 +45,11 @@ void note_state(DatabaseUsers& users, const ServiceState& s, const ServiceContex
 
 std::vector<std::string> lock_names(const ServiceState& s, const ServiceContext& c) {
     constexpr std::size_t most_of_a_kind = 50; // etcd takes 128 operations in a transaction
-    std::map<std::string, const ServiceState*> by_title;
-    for (const ServiceState& o : c.all) by_title.emplace(c.model.services[o.index].title(), &o);
-    // f05b147 locks the first title among the services with a common target or system identifier.
-    const auto older_name = [&](const ServiceState& of) {
-        const auto& targets = c.binding->databases[of.index];
-        return std::ranges::find_if(by_title,
-                                    [&](const auto& entry) {
-                                        const ServiceState& o = *entry.second;
-                                        const bool same_system = of.followed && o.followed &&
-                                                                 !of.followed->system.empty() &&
-                                                                 of.followed->system == o.followed->system;
-                                        return o.index == of.index || same_system ||
-                                               std::ranges::find_first_of(
-                                                   targets, c.binding->databases[o.index]) != targets.end();
-                                    })
-            ->first;
-    };
     std::vector<ServiceIndex> users = sharing_database(s, c);
     users.push_back(s.index);
     std::set<std::string> services, targets;
     for (const ServiceIndex user : users) {
-        services.insert(older_name(c.all[user]));
+        services.insert(c.model.services[user].title());
         const ServiceContext its = context_of(c, user);
         for (EndpointIndex e = 0; e < its.bound.size(); ++e)
             its.each_stateful(e, [&](const MemberState& m) {

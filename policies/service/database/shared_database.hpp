@@ -27,7 +27,7 @@ struct Precedent {
 std::optional<Precedent> precedent_for(const ServiceState& s, const ServiceContext& c);
 
 /// The names of the locks in etcd that a hook of the service needs (L28): one for each of the database's
-/// targets, so that nodes with different services agree, and those that release f05b147 takes.
+/// targets, so that nodes with different services agree, and one for each of its services.
 std::vector<std::string> lock_names(const ServiceState& s, const ServiceContext& c);
 
 } // namespace fairway::policies

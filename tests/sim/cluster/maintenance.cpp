@@ -333,7 +333,7 @@ TEST_CASE("L28: nodes with different services of one database take the same lock
     const auto& runs = s.runbook().runs();
     REQUIRE(runs.size() >= 2);
     for (std::size_t i = 1; i < runs.size(); ++i) CHECK(runs[i].begun >= runs[i - 1].ended.value());
-    CHECK(s.etcd().value("runbook/" + shop) != ""); // as release f05b147 takes it
+    CHECK(s.etcd().value("runbook/" + shop) != ""); // 0.6.0 takes it, too
 }
 
 TEST_CASE("L27: what a node moves while it is cut off does not move the majority") {
