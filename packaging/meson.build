@@ -53,17 +53,13 @@ install_subdir('../docs', install_dir: doc)
 
 shared_hooks = ['shared.sh', 'cut_off.sh', 'on_machine.sh', 'remote_call.sh', 'read_settings.sh', 'jobs.sh', 'agents.sh', 'commands.sh',
   'fence_driver.sh', 'test-fence.sh', 'fence_test_daemon.sh', 'fence_test_machines.sh', 'fence_test_power.sh', 'fence_test_status.jq']
-# The hooks are programs. The examples have them too, with the settings, as whole files: older instructions copy such a folder to /etc.
 foreach product : ['postgresql', 'patroni', 'mysql']
   programs = prefix / 'libexec' / 'fairway' / product # fairwayd looks here, whatever libexecdir is
-  example = doc / 'examples' / 'runbook' / product
-  foreach place : [programs, example]
-    install_subdir('runbooks' / product, strip_directory: true, exclude_files: shared_hooks + ['sites.conf'], install_dir: place)
-    foreach file : shared_hooks
-      install_data('runbooks' / file, install_dir: place)
-    endforeach
+  install_subdir('runbooks' / product, strip_directory: true, exclude_files: shared_hooks + ['sites.conf'], install_dir: programs)
+  foreach file : shared_hooks
+    install_data('runbooks' / file, install_dir: programs)
   endforeach
-  install_data('runbooks' / product / 'sites.conf', install_dir: example)
+  install_data('runbooks' / product / 'sites.conf', install_dir: doc / 'examples' / 'runbook' / product)
 endforeach
 
 # The hooks for cold standbys share most of their programs, to which the source tree has links.

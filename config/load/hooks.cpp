@@ -54,17 +54,6 @@ const std::filesystem::path& shipped_directory() {
     return found;
 }
 
-/// The product whose shipped hooks, or copies of them, fence or promote. Null: the hooks are the operator's
-/// own.
-const ShippedProduct* product_of(const Service& s) {
-    for (const ShippedProduct& product : shipped_products)
-        for (const auto& [step, hook] : s.hooks)
-            for (const std::string& word : hook.exec)
-                for (const char* program : {"/fence.sh", "/promote.sh"})
-                    if (word.ends_with("/" + std::string(product.name) + program)) return &product;
-    return nullptr;
-}
-
 /// https, or http where nobody can listen.
 bool hook_url(std::string_view url) {
     if (is_loopback_url(url)) return true;
@@ -190,18 +179,6 @@ void review_sites_files(Binding& b) {
                 "fence the same servers. Give each its own `hooks.sites`, or the same `database` "
                 "if it is one database");
     }
-}
-
-std::string advice_on_hooks(const Service& s) {
-    const ShippedProduct* product = product_of(s);
-    std::vector<std::string> missing;
-    if (!s.hooks.contains(Hook::Step::preflight))
-        missing.emplace_back("`preflight` (which verifies them before a disaster)");
-    if (!s.hooks.contains(Hook::Step::unfence))
-        missing.emplace_back("`unfence` (which rolls a switchover back)");
-    if (!product || missing.empty()) return {};
-    return s.title() + " uses the shipped hooks without " + listed(missing, "and without") +
-           ". `hooks: {use: " + std::string(product->name) + "}` selects all of them.";
 }
 
 } // namespace fairway::load

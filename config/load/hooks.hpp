@@ -13,7 +13,4 @@ void review_hooks(Service& s, const Place& place, Binding& b);
 /// Warns of services whose shipped hooks would act on the servers of another database.
 void review_sites_files(Binding& b);
 
-/// What check-config suggests for a service that lists shipped hooks one by one. Empty: nothing.
-std::string advice_on_hooks(const Service& s);
-
 } // namespace fairway::load

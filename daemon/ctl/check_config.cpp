@@ -322,14 +322,6 @@ void show_other_nodes(Context& c) {
             if (alarm.text("id").starts_with(alarm_name(id))) c.terminal.note(alarm.text("text"));
 }
 
-/// Suggestions, which are no problems.
-std::vector<std::string> notes_on(const Model& model) {
-    std::vector<std::string> notes;
-    for (const Service& s : model.services)
-        if (std::string advice = load::advice_on_hooks(s); !advice.empty()) notes.push_back(std::move(advice));
-    return notes;
-}
-
 /// Without a file, the one that the local daemon would reload is meant. Unless it returns `ok`, it has
 /// complained.
 int complete_file(Context& c) {
@@ -349,7 +341,7 @@ int print_check_json(Context& c, const ModelPtr& model, const Diagnostics& probl
                      const Comparison& comparison) {
     const Json& running = comparison.response;
     Json document = json(model, problems);
-    document["notes"] = model ? notes_on(*model) : std::vector<std::string>();
+    document["notes"] = Json::array();
     document["running"] = running;
     std::optional<Verified> verified;
     if (model && c.flag("verify")) verified = verify_candidate(c, *model, comparison);
@@ -364,7 +356,6 @@ int print_check(Context& c, const std::string& file, const ModelPtr& model, cons
     const Json& running = comparison.response;
     for (const auto& p : problems.all()) c.terminal.note(p.to_string());
     if (!model) return bad_input;
-    for (const std::string& note : notes_on(*model)) c.terminal.note(file + ": note: " + note);
     c.terminal.line(c.text("file") + ": " + counted(model->services.size(), "service") + " in " +
                         counted(model->datacenters.size(), "datacenter") + ", " +
                         counted(model->zones.size(), "zone"),

@@ -39,23 +39,18 @@ def debootstrap(suite: str, root: pathlib.Path, *include: str) -> None:
 
 
 def check_installed_hooks(prefix: pathlib.Path, scratch: pathlib.Path) -> None:
-    """Each product's `fence` gets as far as cut_off: as installed, and in a folder that `cp -r` has copied from the examples."""
+    """Each product's `fence` gets as far as cut_off."""
     for product in ("postgresql", "patroni", "mysql"):
-        installed, copy, settings = prefix / "libexec/fairway" / product, scratch / product, scratch / f"{product}.conf"
-        run("cp", "-r", prefix / "share/doc/fairway/examples/runbook" / product, scratch)
-        run("mv", copy / "sites.conf", settings)
-        with settings.open("a") as file:
-            file.write(UNREACHABLE + ("stream_host[east]=127.0.0.1\n" if product == "patroni" else ""))
-        if links := [path for path in copy.rglob("*") if path.is_symlink()]:
-            raise Failure(f"an edit of the copy would change the installed files: {links}")
-        for folder in (installed, copy):
-            programs = sorted(path.name for path in folder.rglob("*") if path.is_file() and path.stat().st_mode & 0o111)
-            if programs != ["failback.sh", "fence.sh", "preflight.sh", "promote.sh", "rejoin.sh", "test-fence.sh", "unfence.sh"]:
-                raise Failure(f"the executable files of {folder} are {programs}")
-            output = run(folder / "fence.sh", FAIRWAY_FROM="east", FAIRWAY_TO="west", **{f"FAIRWAY_{product.upper()}": str(settings)}).stdout
-            if "cut off east" not in output:
-                raise Failure(f"{folder}/fence.sh: {output}")
-    for product in ("rbd", "postgresql-backup"):  # these have no copy in the examples
+        folder, settings = prefix / "libexec/fairway" / product, scratch / f"{product}.conf"
+        example = (prefix / "share/doc/fairway/examples/runbook" / product / "sites.conf").read_text()
+        settings.write_text(example + UNREACHABLE + ("stream_host[east]=127.0.0.1\n" if product == "patroni" else ""))
+        programs = sorted(path.name for path in folder.rglob("*") if path.is_file() and path.stat().st_mode & 0o111)
+        if programs != ["failback.sh", "fence.sh", "preflight.sh", "promote.sh", "rejoin.sh", "test-fence.sh", "unfence.sh"]:
+            raise Failure(f"the executable files of {folder} are {programs}")
+        output = run(folder / "fence.sh", FAIRWAY_FROM="east", FAIRWAY_TO="west", **{f"FAIRWAY_{product.upper()}": str(settings)}).stdout
+        if "cut off east" not in output:
+            raise Failure(f"{folder}/fence.sh: {output}")
+    for product in ("rbd", "postgresql-backup"):
         folder, settings = prefix / "libexec/fairway" / product, scratch / f"{product}.conf"
         settings.write_text((prefix / "share/doc/fairway/examples/runbook" / product / "sites.conf").read_text() + UNREACHABLE)
         programs = sorted(path.name for path in folder.iterdir() if path.stat().st_mode & 0o111)

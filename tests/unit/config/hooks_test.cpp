@@ -43,7 +43,6 @@ TEST_CASE("`use` selects the six shipped hooks of a product, which exist, with t
         CHECK(hooks.at(Step::promote).timeout == 120s);
         CHECK(hooks.at(Step::rejoin).timeout == 600s);
         CHECK(hooks.at(Step::fence).environment.empty());
-        CHECK(advice_on_hooks(l.model->services[0]) == "");
     }
 }
 
@@ -108,18 +107,6 @@ TEST_CASE("an automatic promotion without a required fence gets a warning") {
     CHECK(warns("{use: postgresql, fence: {required: false}}"));
     CHECK_FALSE(warns("{promote: {exec: [/bin/true]}}", "approval"));
     CHECK_FALSE(warns("{after_failover: {exec: [/bin/true]}}"));
-}
-
-TEST_CASE("copies of the shipped hooks without preflight or unfence get a note, and other hooks none") {
-    const Loaded copies = with_services(database_service(
-        "shop", "{fence: {exec: [postgresql/fence.sh]}, promote: {exec: [postgresql/promote.sh]}}"));
-    CHECK(copies.told() == "");
-    const std::string advice = advice_on_hooks(copies.model->services[0]);
-    for (const char* word : {"`preflight`", "`unfence`", "use: postgresql"})
-        CHECK(advice.find(word) != std::string::npos);
-    const Loaded own =
-        with_services(database_service("shop", "{fence: {exec: [/bin/true]}, promote: {exec: [/bin/true]}}"));
-    CHECK(advice_on_hooks(own.model->services[0]) == "");
 }
 
 TEST_CASE(
