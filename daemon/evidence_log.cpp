@@ -26,15 +26,6 @@ std::optional<JournalEntry> newest_evidence(JournalReader& journal, const char* 
     return lines.empty() ? std::nullopt : std::optional(std::move(lines.front().entry));
 }
 
-/// A process that hands over writes nothing more, and an older version as its successor writes no evidence.
-bool was_downgraded(JournalReader& journal, WallTime started) {
-    const auto upgrades = journal.read(
-        {.since = started + same_start_or_stop, .kind = JournalEntry::Kind::command, .what = "upgrade"});
-    return std::ranges::any_of(upgrades, [](const JournalLine& line) {
-        return JsonValue::parse(line.entry.result).value_or(JsonValue()).flag("accepted");
-    });
-}
-
 /// "drill-20261120-070013", with a number behind it if `previous` began in the same second.
 std::string next_drill_id(WallTime since, const std::string& previous) {
     std::string id = "drill-";
@@ -68,8 +59,7 @@ void EvidenceLog::judge_predecessor(JournalReader& journal, const Predecessor& p
         start_.unrecorded = predecessor.alive || !journal.read({.limit = 1}).empty();
         if (!start_.unrecorded) start_.previous = "none";
     } else if (stored_daemon_event(*last).started) {
-        start_.unrecorded = was_downgraded(journal, last->at);
-        if (!start_.unrecorded) start_.previous = "crash";
+        start_.previous = "crash";
         start_.last_alive = std::max(predecessor.alive.value_or(last->at), last->at);
         for (const JournalLine& newest : journal.read({.limit = 1}))
             start_.last_alive = std::max(*start_.last_alive, newest.entry.at);

@@ -87,7 +87,7 @@ std::optional<HookEnd> HookEnd::unpack(std::string_view message) {
     e.ok = u.number() != 0;
     e.detail = u.field();
     e.group = u.number();
-    e.refused = !u.at_end() && u.number() != 0; // the helper may be of an earlier version
+    e.refused = u.number() != 0;
     return u.ok() ? std::optional(std::move(e)) : std::nullopt;
 }
 
