@@ -35,9 +35,4 @@ void ClientClasses::push_back(ClientClass c) {
     places_.push_back(std::move(c));
 }
 
-void ClientClasses::resize(std::size_t count) {
-    while (size() < count) push_back({});
-    parts_.resize(count);
-}
-
 } // namespace fairway

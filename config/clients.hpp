@@ -79,7 +79,6 @@ class ClientClasses {
     /// A class that is edited or added shares no memory with the others.
     ClientClass& edit(std::size_t k);
     void push_back(ClientClass c);
-    void resize(std::size_t count);
 
   private:
     std::vector<Parts> parts_;

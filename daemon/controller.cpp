@@ -278,6 +278,5 @@ Explanation Controller::explain(ServiceIndex s, std::optional<IpAddress> client)
 }
 
 const Engine& Controller::engine() const { return state_->engine; }
-std::uint64_t Controller::generation() const { return state_->publisher.generation(); }
 
 } // namespace fairway::daemon

@@ -85,7 +85,6 @@ class Controller {
     policies::Report report() const;
     policies::Explanation explain(ServiceIndex s, std::optional<IpAddress> client) const;
     const policies::Engine& engine() const;
-    std::uint64_t generation() const; ///< of the last publication; never goes back
 
   private:
     struct State;

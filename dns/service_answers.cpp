@@ -254,14 +254,4 @@ std::size_t ServiceAnswers::by_pool(const PoolAt& pool, const IpAddress& client,
     return best;
 }
 
-bool ServiceAnswers::operator==(const ServiceAnswers& o) const {
-    constexpr std::size_t after = sizeof(void*); // classes_ is a place in memory, not content
-    const auto* const mine = reinterpret_cast<const std::uint8_t*>(this);
-    const auto* const other = reinterpret_cast<const std::uint8_t*>(&o);
-    return bytes_ == o.bytes_ && std::memcmp(mine + after, other + after, bytes_ - after) == 0 &&
-           (classes_ && o.classes_ ? classes_->table() == o.classes_->table() &&
-                                         classes_->round_trips() == o.classes_->round_trips()
-                                   : classes_ == o.classes_);
-}
-
 } // namespace fairway::dns

@@ -114,7 +114,6 @@ class ServiceAnswers {
         for (std::size_t line = 0; line < 4; ++line)
             __builtin_prefetch(reinterpret_cast<const char*>(this) + 64 * line);
     }
-    bool operator==(const ServiceAnswers& o) const; ///< equal content: what one plan compiled twice gives
 
   private:
     struct Compiled;

@@ -473,13 +473,9 @@ std::string to_json(const CommandResult& r, const std::optional<std::string>& no
     return dump(j);
 }
 
-std::string to_json(const Transition& t, Now now) { return with_transition(JsonWriter().open('{'), t, now); }
-
 std::string to_json(const LoggedTransition& h, Now now) {
     return with_transition(JsonWriter().open('{').field("id", h.id), h.transition, now);
 }
-
-std::string to_json(const Command& c) { return dump(command_record(c).json); }
 
 JournalEntry command_entry(const Command& c) {
     const CommandRecord record = command_record(c);

@@ -37,9 +37,7 @@ std::string to_json(const policies::Explanation& e); ///< of the daemon's answer
 std::string to_json(const std::vector<policies::Incident>& incidents, std::size_t most, Now now); ///< a list
 /// `not_stored`: why what was decided is not on disk.
 std::string to_json(const policies::CommandResult& r, const std::optional<std::string>& not_stored = {});
-std::string to_json(const policies::Transition& t, Now now);
 std::string to_json(const LoggedTransition& h, Now now); ///< the transition with its number
-std::string to_json(const policies::Command& c);
 JournalEntry command_entry(const policies::Command& c); ///< what, whereabouts, and the command itself
 
 /// What a hook is told (manual: runbook hooks).

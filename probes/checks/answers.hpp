@@ -79,7 +79,4 @@ inline Finding not_understood(std::string detail) {
     return about_us(Reason::bad_response, std::move(detail));
 }
 
-/// The manual's page of all tables, docs/answers.md.
-std::string answers_page();
-
 } // namespace fairway::probes

@@ -5,6 +5,7 @@
 //   valgrind --tool=callgrind --toggle-collect='*measured*' answer_bench static-100k 100000
 #include "config/load/zones/key_file.hpp"
 #include "dns/answer.hpp"
+#include "tests/unit/config/client_classes.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -74,7 +75,7 @@ Model make_model(int names, int weighted, int geographic) {
         z.records.append(n, rrtype::aaaa, 60, {a, 16});
     }
     m.zones.push_back(std::move(z));
-    m.clients.edit().classes.resize(9);
+    resize(m.clients.edit().classes, 9);
     for (std::uint32_t k = 0; k < 4096; ++k) {
         const IpAddress net{Family::v4,
                             {10, static_cast<std::uint8_t>(k >> 4), static_cast<std::uint8_t>(k << 4)}};

@@ -1,4 +1,5 @@
 #include "tests/fuzz/query_world.hpp"
+#include "tests/unit/config/client_classes.hpp"
 
 #include <cstdio>
 #include <cstdlib>
@@ -89,7 +90,7 @@ SnapshotPtr fuzz_world(const RateLimitSettings& rate_limit, std::uint64_t genera
     m.dns.cookies.secrets = {CookieSettings::Secret{1}, CookieSettings::Secret{2}};
     m.dns.chaos = {"fuzz", "fuzz"};
     m.dns.rate_limit = rate_limit;
-    m.clients.edit().classes.resize(3);
+    resize(m.clients.edit().classes, 3);
     m.clients.edit().networks = {{*Prefix::parse("10.0.0.0/8"), 1},
                                  {*Prefix::parse("10.1.0.0/16"), 2},
                                  {*Prefix::parse("2001:db8::/32"), 2}};

@@ -1,6 +1,7 @@
 #include "tests/fuzz/zone_text.hpp"
 
 #include "config/load/zones/zone_file.hpp"
+#include "tests/unit/daemon/scratch.hpp"
 #include "tests/unit/dns/oracle.hpp"
 
 #include <algorithm>
@@ -45,7 +46,10 @@ std::vector<std::string> seed_zones() {
 void check_zone_text(std::string_view text) {
     Diagnostics problems;
     load::ZoneBuilder builder(*Name::parse("a.example"), problems);
-    load::read_zone_text(text, builder);
+    static const Scratch scratch;
+    const auto file = scratch.path / "zone";
+    std::ofstream(file, std::ios::binary) << text;
+    load::read_zone_file(file.string(), {}, builder);
     builder.check({});
     Model model;
     model.zones.push_back(builder.take());

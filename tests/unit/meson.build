@@ -61,7 +61,7 @@ units = {
       'probes/mongodb_test.cpp', 'probes/monitor_test.cpp', 'probes/name_watch_test.cpp', 'probes/newcomers_test.cpp', 'probes/overload_test.cpp',
       'probes/plain_http_test.cpp', 'probes/postgres_test.cpp', 'probes/proxy_test.cpp', 'probes/resolver_test.cpp',
       'probes/tier_test.cpp', 'probes/uv_loop_test.cpp', 'probes/watch_test.cpp', 'probes/worker_test.cpp',
-      'probes/dns_message_test.cpp', 'probes/gtid_test.cpp', 'probes/waits_test.cpp'),
+      'probes/dns_message_test.cpp', 'probes/gtid_test.cpp', 'probes/waits_test.cpp', 'probes/answers_page_test.cpp'),
     'dependencies': [probe_rig_dep, builders_dep],
     'cpp_args': ['-DANSWERS_PAGE="' + top / 'docs/answers.md"'],
   },

@@ -352,8 +352,6 @@ bool read_zone_file(const std::string& file, const Place& named_by, ZoneBuilder&
     return ZoneReader(zone).file(file, named_by);
 }
 
-void read_zone_text(std::string_view text, ZoneBuilder& zone) { ZoneReader(zone).text(text); }
-
 void read_record_line(std::string_view text, const std::shared_ptr<const std::string>& file, int line,
                       int column, ZoneBuilder& zone) {
     ZoneReader(zone).single(text, file, line, column);

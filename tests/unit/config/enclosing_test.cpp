@@ -1,5 +1,6 @@
 // What holds a network, and which class goes on as which.
 #include "config/enclosing.hpp"
+#include "tests/unit/config/client_classes.hpp"
 
 #include <doctest/doctest.h>
 
@@ -16,9 +17,9 @@ Prefix net(const std::string& text) { return Prefix::parse(text).value(); }
 
 TEST_CASE("a class goes on from the one whose clients it has") {
     Clients before, after;
-    before.classes.resize(3);
+    resize(before.classes, 3);
     before.networks = {{net("10.0.0.0/8"), 1}, {net("10.7.0.0/16"), 2}};
-    after.classes.resize(5);
+    resize(after.classes, 5);
     after.networks = {{net("10.0.0.0/8"), 1},
                       {net("10.1.0.0/16"), 3},
                       {net("10.7.0.0/16"), 2},

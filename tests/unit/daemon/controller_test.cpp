@@ -133,7 +133,7 @@ TEST_CASE("the start publishes every service's plan") {
     Bench b;
     CHECK(b.served.size() == 2);
     CHECK(b.is_current());
-    CHECK(b.controller->report().generation == b.controller->generation());
+    CHECK(b.controller->report().generation == b.published.back().generation);
 }
 
 TEST_CASE("whoever holds still decides nothing, refuses commands, and catches up when it goes on") {
@@ -355,7 +355,7 @@ TEST_CASE("over 100,000 interleavings the generation never goes back and no olde
     CHECK(b.is_current());
     CHECK(b.published.front().generation > 5000);
     CHECK(b.published.size() > 1'000);
-    CHECK(b.controller->generation() == b.published.back().generation);
+    CHECK(b.controller->report().generation == b.published.back().generation);
 }
 
 TEST_CASE("an alarm of the node's own is one transition when it begins, and one when it ends") {

@@ -2,6 +2,7 @@
 #include "config/rendezvous.hpp"
 #include "dns/answer.hpp"
 #include "policies/choose/selection.hpp"
+#include "tests/unit/config/client_classes.hpp"
 
 #include <array>
 #include <doctest/doctest.h>
@@ -19,7 +20,7 @@ Model four_sites(Policy policy, std::optional<Service::LostShare> lost) {
     Model m;
     const char* names[] = {"east", "west", "eu", "asia"};
     for (const char* name : names) m.datacenters.push_back({.name = name, .region = name});
-    m.clients.edit().classes.resize(5);
+    resize(m.clients.edit().classes, 5);
     for (std::uint16_t k = 1; k <= 4; ++k) {
         ClientClass& c = m.clients.edit().classes.edit(k);
         c.region = names[k - 1];

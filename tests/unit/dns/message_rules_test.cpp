@@ -1,5 +1,6 @@
 // The rules of the message itself: header, EDNS, client subnet, sizes. Byte by byte.
 #include "tests/unit/dns/oracle.hpp"
+#include "tests/unit/config/client_classes.hpp"
 
 #include <doctest/doctest.h>
 
@@ -34,7 +35,7 @@ SnapshotPtr world() {
     m.services.resize(2);
     m.services[0].name = *Name::parse("geo.example.com");
     m.services[1].name = *Name::parse("same.example.com");
-    m.clients.edit().classes.resize(3);
+    resize(m.clients.edit().classes, 3);
     m.clients.edit().networks = {{*Prefix::parse("10.0.0.0/8"), 1},
                                  {*Prefix::parse("10.1.0.0/16"), 2},
                                  {*Prefix::parse("2001:db8::/32"), 2}};

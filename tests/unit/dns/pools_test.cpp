@@ -1,6 +1,8 @@
 // Pools as they are answered: shares, who moves, and the scope that was really used.
 #include "config/rendezvous.hpp"
+#include "tests/unit/config/client_classes.hpp"
 #include "tests/unit/dns/oracle.hpp"
+#include "tests/unit/dns/same_content.hpp"
 
 #include <doctest/doctest.h>
 
@@ -38,7 +40,7 @@ SnapshotPtr world(const AnswerPlan& plan) {
     m.zones = {zone_of("example.com", {"@ 3600 SOA ns1 host 1 3600 600 86400 60", "@ 3600 NS ns1"})};
     m.services.resize(1);
     m.services[0].name = *Name::parse("www.example.com");
-    m.clients.edit().classes.resize(2);
+    resize(m.clients.edit().classes, 2);
     m.clients.edit().networks = {{*Prefix::parse("10.0.0.0/8"), 1}, {*Prefix::parse("2001:db8::/32"), 1}};
     return compile(m, std::vector<AnswerPlan>{plan}, 1);
 }
@@ -145,7 +147,7 @@ TEST_CASE("of a chain the longest scope counts, in whatever order (RFC 7871 sect
     Model m;
     m.zones = {zone_of("example.com", {"@ 3600 SOA ns1 host 1 3600 600 86400 60", "@ 3600 NS ns1"})};
     m.services.resize(3);
-    m.clients.edit().classes.resize(2);
+    resize(m.clients.edit().classes, 2);
     m.clients.edit().networks = {{*Prefix::parse("10.0.0.0/8"), 1}};
     AnswerPlan to_sites = sites({pool(Pool::How::stick, {{0, 1}, {1, 1}})});       // by /24
     AnswerPlan by_class{.kind = AnswerPlan::Kind::by_client, .by_client = {0, 1}}; // by /8
@@ -165,10 +167,10 @@ TEST_CASE("of a chain the longest scope counts, in whatever order (RFC 7871 sect
 TEST_CASE("a plan compiled twice is equal, and a pool of names is answered as names") {
     const auto plan =
         sites({pool(Pool::How::stick, {{0, 1}, {1, 2}}), pool(Pool::How::all, {{2, 1}, {3, 1}})}, {0, 1});
-    CHECK(*world(plan)->services[0] == *world(plan)->services[0]);
+    CHECK(same_content(*world(plan)->services[0], *world(plan)->services[0]));
     auto other = plan;
     other.pools[0].members[0].weight = 3;
-    CHECK_FALSE(*world(plan)->services[0] == *world(other)->services[0]);
+    CHECK_FALSE(same_content(*world(plan)->services[0], *world(other)->services[0]));
     other = plan;
     other.choices[0] = {0, {}, 1, Name::parse("lb.example.net")};
     const auto reply = decode(ask(*world(other), make_query("www.example.com.", rrtype::aaaa), {network(0)}));

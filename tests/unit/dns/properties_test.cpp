@@ -1,5 +1,6 @@
 // What must hold of every message, tried on many that chance has made; ldns reads them.
 #include "tests/unit/dns/oracle.hpp"
+#include "tests/unit/config/client_classes.hpp"
 
 #include <doctest/doctest.h>
 
@@ -46,7 +47,7 @@ struct Clientele {
     explicit Clientele(Rng& rng) {
         Model m;
         m.zones = {zone_of("example.com", {"@ 3600 SOA ns1 host 1 3600 600 86400 60", "@ 3600 NS ns1"})};
-        m.clients.edit().classes.resize(12);
+        resize(m.clients.edit().classes, 12);
         std::map<Prefix, ClientClassIndex> networks;
         for (int i = 0; i < 200; ++i) {
             const bool nested = !networks.empty() && rng() % 2;

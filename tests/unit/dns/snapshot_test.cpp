@@ -1,6 +1,8 @@
 // Snapshots: what changes by a verdict, and how it reaches the workers.
 #include "dns/handover.hpp"
+#include "tests/unit/config/client_classes.hpp"
 #include "tests/unit/dns/oracle.hpp"
+#include "tests/unit/dns/same_content.hpp"
 
 #include <doctest/doctest.h>
 
@@ -30,7 +32,7 @@ Model model_with(std::size_t services, std::size_t classes) {
     m.services.resize(services);
     for (std::size_t i = 0; i < services; ++i)
         m.services[i].name = *Name::parse("s" + std::to_string(i) + ".example.com");
-    m.clients.edit().classes.resize(classes);
+    resize(m.clients.edit().classes, classes);
     for (std::size_t c = 1; c < classes; ++c)
         m.clients.edit().networks.push_back(
             {{{Family::v4, {10, static_cast<std::uint8_t>(c)}}, 16}, static_cast<ClientClassIndex>(c)});
@@ -65,7 +67,7 @@ std::vector<AnswerPlan> random_plans(std::mt19937_64& rng, const Model& m) {
 
 bool same_answers(const Snapshot& a, const Snapshot& b) {
     for (std::size_t i = 0; i < a.services.size(); ++i)
-        if (!(*a.services[i] == *b.services[i])) return false;
+        if (!same_content(*a.services[i], *b.services[i])) return false;
     return a.services.size() == b.services.size();
 }
 

@@ -1,6 +1,7 @@
 // One model for every policy, at every level: all states of up to five endpoints, each policy in a branch
 // of a branch, against a reference that knows nothing of pools.
 #include "policies/choose/selection.hpp"
+#include "tests/unit/config/client_classes.hpp"
 #include "tests/unit/policies/builders.hpp"
 
 #include <algorithm>
@@ -112,7 +113,7 @@ Sites planned(const AnswerPlan& plan, std::size_t k) {
 Model some_world(std::size_t n) {
     Model m = world(n);
     for (std::size_t i = 0; i < n; ++i) m.datacenters[i].region = site_name(i);
-    m.clients.edit().classes.resize(0);
+    resize(m.clients.edit().classes, 0);
     const std::vector<double> rtts{30, 10, 20, 10, 40};
     for (const char* country : {"", "DE", "FR"}) {
         ClientClass k{.region = site_name(m.clients->classes.size()), .country = country};

@@ -1,5 +1,6 @@
 // Filter, order, choose, for every policy over every state of up to five endpoints.
 #include "policies/choose/selection.hpp"
+#include "tests/unit/config/client_classes.hpp"
 #include "tests/unit/policies/builders.hpp"
 
 #include <algorithm>
@@ -124,7 +125,7 @@ TEST_CASE("latency answers each class of clients the nearest fit endpoint, else 
     for (std::size_t n = 1; n <= 5; ++n) {
         Model m = world(n);
         serve(m, "www", Latency{});
-        m.clients.edit().classes.resize(0);
+        resize(m.clients.edit().classes, 0);
         for (auto& r : rtts) {
             ClientClass k;
             for (std::size_t i = 0; i < n; ++i) k.rtt_ms.push_back(r[i]);
@@ -155,7 +156,7 @@ TEST_CASE("L11: a family that a client's site lacks comes from the next site in 
     Service& s = serve(m, "www", Latency{});
     s.endpoints[1].addresses.push_back(address("fd00:2::1"));
     s.endpoints[2].addresses.push_back(address("fd00:3::1"));
-    m.clients.edit().classes.resize(0);
+    resize(m.clients.edit().classes, 0);
     for (const std::vector<double>& rtts : {std::vector<double>{1, 50, 90}, {1, 90, 50}, {90, 1, 50}})
         m.clients.edit().classes.push_back({.rtt_ms = {rtts.begin(), rtts.end()}});
     const AnswerPlan plan = planned(m, {Be::fit, Be::fit, Be::fit});

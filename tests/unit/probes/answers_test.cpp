@@ -1,13 +1,9 @@
-// L1a: every row of every table of answers, held against what follows in the policies; and the manual's page
-// of them.
+// L1a: every row of every table of answers, held against what follows in the policies.
 #include "probes/checks/answers.hpp"
 #include "tests/unit/policies/builders.hpp"
 
 #include <array>
-#include <cstdlib>
-#include <fstream>
 #include <set>
-#include <sstream>
 
 using namespace fairway;
 using namespace fairway::probes;
@@ -126,12 +122,4 @@ TEST_CASE("answers: a code is a whole word, or the begin of one where a star say
     CHECK(find_answer(table, "ERR maximum") == nullptr);
     CHECK(find_answer(table, "28P01: password") == &rows[1]);
     CHECK(find_answer(table, "ERR") == nullptr);
-}
-
-TEST_CASE("docs/answers.md is what the tables say") {
-    if (std::getenv("FAIRWAY_WRITE_ANSWERS")) std::ofstream(ANSWERS_PAGE) << answers_page();
-    std::stringstream page;
-    page << std::ifstream(ANSWERS_PAGE).rdbuf();
-    INFO("FAIRWAY_WRITE_ANSWERS=1 probes_test -tc='docs*' writes it anew");
-    CHECK((page.str() == answers_page()));
 }
