@@ -626,7 +626,7 @@ components:
         approved: {type: boolean}
         while_frozen: {type: boolean}
         blind: {type: boolean, description: the replication lag of the target is unknown}
-        by_window: {type: boolean, description: it waits because of a hold window}
+        by_window: {type: boolean, description: always false}
         by_primary: {type: boolean, description: "it waits because the primary is alive, and continues when the primary is gone"}
         data_judged: {type: boolean}
         announced: {type: integer, description: "for a switchover, the lifetime in ms of the answers given before it was requested"}
