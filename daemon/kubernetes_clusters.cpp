@@ -4,6 +4,7 @@
 #include "config/load/kubernetes/heard.hpp"
 #include "config/sentence.hpp"
 #include "config/system/text_file.hpp"
+#include "daemon/json/migrations.hpp"
 #include "policies/health/joins.hpp"
 
 #include <algorithm>
@@ -122,7 +123,7 @@ KubernetesClusters::KubernetesClusters(const Parts& parts, const std::string& st
       joins_file_(load::joins_file(state_directory)),
       joins_(std::make_shared<const std::vector<Join>>(load::joins_in(read_text_file(joins_file_).text))),
       stored_(joins_),
-      heard_(load::heard_in(read_text_file(joins_file_).text)),
+      heard_(load::heard_in(migrated(StoredKind::joins, read_text_file(joins_file_).text))),
       records_(
           parts.loop, parts.storage, state_directory, [this] { return parts_.neighbours.store(); },
           [this](const std::string& datacenter, auto report) {
@@ -133,17 +134,10 @@ KubernetesClusters::KubernetesClusters(const Parts& parts, const std::string& st
 void KubernetesClusters::configure(std::shared_ptr<const load::JoinRules> rules, bool forced) {
     rules_ = std::move(rules);
     configuring_ = true;
-    const bool first = watches_.empty();
     refusal_.clear();
     watch_endpoints();
     records_.configure(model());
     configuring_ = false;
-    // Earlier versions stored only the addresses of a cluster that no rule names.
-    for (const KubernetesCluster& c : model().kubernetes)
-        if (first && std::ranges::count(rules_->clusters(), c.name) == 0)
-            for (const ClusterObject& o :
-                 known_of(wanted_of(model(), c.name), parts_.controller.engine().aliases(), {}))
-                heard_.insert(load::source_of(o.id));
     choose(!forced);
     // The process that we replace may have stored more since the model was loaded.
     parts_.loader.join(joins_, heard_);

@@ -14,6 +14,7 @@
 #include "daemon/cluster/node_certificate.hpp"
 #include "daemon/files/remote_files.hpp"
 #include "daemon/files/signed_zones.hpp"
+#include "daemon/json/migrations.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -169,7 +170,8 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
         model->unheard = load::unheard_sources(
             *model, *loaded.joining,
             before.heard ? *before.heard
-                         : load::heard_in(read_text_file(load::joins_file(model->state.directory)).text));
+                         : load::heard_in(migrated(
+                               StoredKind::joins, read_text_file(load::joins_file(model->state.directory)).text)));
     if (!loaded.fallback) {
         loaded.files = std::make_shared<const SourceFiles>(source_files(files));
         for (const std::string& path : loaded.source->data_files())

@@ -13,7 +13,7 @@ remote_files_dep = declare_dependency(link_with: remote_files_lib, dependencies:
 json_lib = static_library('json',
   'json/value.cpp', 'json/records.cpp', 'json/shared_records.cpp', 'json/etcd_words.cpp', 'json/what_if_words.cpp',
   'json/kubernetes_words.cpp', 'kubernetes/feed.cpp', 'json/external_dns_words.cpp', 'json/serialize.cpp',
-  'json/evidence.cpp', 'json/incident_records.cpp', 'json/writer.cpp', 'json/baseline.cpp',
+  'json/evidence.cpp', 'json/incident_records.cpp', 'json/writer.cpp', 'json/baseline.cpp', 'json/migrations.cpp',
   dependencies: [policies_dep, config_load_dep, dependency('nlohmann_json', include_type: 'system')])
 json_dep = declare_dependency(link_with: json_lib, dependencies: [policies_dep, config_load_dep])
 

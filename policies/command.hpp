@@ -207,7 +207,7 @@ struct MemberRecord {
         bool paused = false;               ///< as in RoleTrack
     };
     std::optional<Named> named{};
-    bool proved = true; ///< it has passed once; versions before did not write it
+    bool proved = true; ///< it has passed once
     bool excused = false; ///< as in MemberHealth
     std::optional<Reason> standing_error{}; ///< likewise
     /// The last position of a primary, which only the process of an upgrade takes over (L16).

@@ -29,12 +29,4 @@ std::optional<Waiver> parse_waiver(std::string_view text) {
                   std::string(space == std::string_view::npos ? "" : text.substr(space + 1))};
 }
 
-std::string unseen_sites(const Waivers& waivers) {
-    std::string sites;
-    for (const Waiver& waiver : waivers)
-        if (waiver.id == BlockerId::unknown_site && !waiver.is_option())
-            sites += (sites.empty() ? "" : " and ") + waiver.subject;
-    return sites;
-}
-
 } // namespace fairway::policies

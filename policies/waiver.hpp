@@ -68,7 +68,4 @@ std::string to_string(const Waiver& waiver);
 /// Unset: this version has no such blocker.
 std::optional<Waiver> parse_waiver(std::string_view text);
 
-/// The datacenters that were accepted although they cannot be read: "eu and west".
-std::string unseen_sites(const Waivers& waivers);
-
 } // namespace fairway::policies

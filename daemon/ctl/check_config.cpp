@@ -351,7 +351,7 @@ int print_check_json(Context& c, const ModelPtr& model, const Diagnostics& probl
     return verified ? verified->exit_code() : ok;
 }
 
-int print_check(Context& c, const std::string& file, const ModelPtr& model, const Diagnostics& problems,
+int print_check(Context& c, const ModelPtr& model, const Diagnostics& problems,
                 const Comparison& comparison) {
     const Json& running = comparison.response;
     for (const auto& p : problems.all()) c.terminal.note(p.to_string());
@@ -394,7 +394,7 @@ int run_check_config(Context& c) {
     if (model) warn_of_key_losses(c, *model, running, problems);
     if (model) warn_of_unlinking(*model, running, problems);
     return c.json ? print_check_json(c, model, problems, comparison)
-                  : print_check(c, file, model, problems, comparison);
+                  : print_check(c, model, problems, comparison);
 }
 
 }

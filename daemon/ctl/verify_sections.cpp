@@ -33,18 +33,17 @@ bool is_tried(std::string_view section) {
 void verify_receivers(const AlertSettings& alerts, const policies::Baseline& baseline,
                       policies::VerificationResult& result) {
     const auto is_new = [&](const AlertTarget& target) {
-        return !baseline.receivers || !baseline.receivers->contains(policies::receiver_id(target));
+        return !baseline.receivers.contains(policies::receiver_id(target));
     };
     for (const AlertTarget& target : alerts.alertmanagers)
         if (const std::string why = is_new(target) ? try_alertmanager(target) : ""; !why.empty())
             result.warnings.push_back(
                 {.target = "Alertmanager at " + target.host(), .error = "it would get no page: " + why});
     for (const AlertTarget& target : alerts.webhooks)
-        if (baseline.receivers && is_new(target))
+        if (is_new(target))
             result.unverified.push_back(
                 {.target = "webhook at " + target.host(), .error = "no message is sent to it"});
-    if (alerts.alertmanagers.empty() && alerts.webhooks.empty() && baseline.receivers &&
-        !baseline.receivers->empty())
+    if (alerts.alertmanagers.empty() && alerts.webhooks.empty() && !baseline.receivers.empty())
         result.warnings.push_back(
             {.target = "alerts",
              .error = "the last receiver is removed, so this name server would page nobody"});

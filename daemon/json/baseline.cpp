@@ -53,7 +53,7 @@ std::string baseline_json(const policies::Baseline& baseline, unsigned uid, unsi
                         {"targets", targets},
                         {"sources", sources},
                         {"lags", lags},
-                        {"receivers", baseline.receivers.value_or(std::set<std::string>())}});
+                        {"receivers", baseline.receivers}});
 }
 
 policies::Baseline read_baseline(const JsonValue& document) {
@@ -72,9 +72,8 @@ policies::Baseline read_baseline(const JsonValue& document) {
         for (const JsonValue& text : source.at("addresses").items())
             if (const auto address = IpAddress::parse(text.text()))
                 baseline.addresses[source.text("source")].insert(*address);
-    if (!document.at("receivers").is_null()) baseline.receivers.emplace();
     for (const JsonValue& receiver : document.at("receivers").items())
-        baseline.receivers->insert(receiver.text());
+        baseline.receivers.insert(receiver.text());
     for (const JsonValue& lag : document.at("lags").items())
         baseline.lags[lag.text("target")] = 1ms * static_cast<std::int64_t>(lag.number("lag_ms").value_or(0));
     return baseline;

@@ -1,5 +1,6 @@
 #include "daemon/json/incident_records.hpp"
 
+#include "daemon/json/migrations.hpp"
 #include "daemon/json/parts.hpp"
 #include "daemon/json/value.hpp"
 
@@ -176,7 +177,8 @@ std::string incident_json(const StoredIncident& incident) { return parts::dump(i
 std::string incident_record(const StoredIncident& incident) { return parts::dump(record_fields(incident)); }
 
 std::optional<StoredIncident> parse_incident_record(std::string_view record) {
-    return recorded_incident(JsonValue::parse(record).value_or(JsonValue()));
+    const std::string present = migrated(StoredKind::incident, std::string(record));
+    return recorded_incident(JsonValue::parse(present).value_or(JsonValue()));
 }
 
 std::string incident_news_json(const policies::IncidentNews& news) {
@@ -188,7 +190,7 @@ std::string incident_news_json(const policies::IncidentNews& news) {
 }
 
 std::optional<policies::IncidentNews> parse_incident_news(std::string_view json) {
-    const auto j = JsonValue::parse(json);
+    const auto j = JsonValue::parse(migrated(StoredKind::incident, std::string(json)));
     if (!j) return std::nullopt;
     policies::IncidentNews news;
     for (const JsonValue& open : j->at("open").items())

@@ -1,4 +1,5 @@
 // Records of the state store: written, and read back exactly as they were.
+#include "daemon/json/migrations.hpp"
 #include "daemon/json/parts.hpp"
 #include "daemon/json/writer.hpp"
 
@@ -20,7 +21,7 @@ template<class T> std::optional<T> opt(const Json& j) {
     return j.is_null() ? std::nullopt : std::optional<T>(j.get<T>());
 }
 
-/// Of a field that older versions do not write.
+/// Of an optional field.
 std::optional<WallTime> moment(const Json& j, const char* field) {
     const auto found = j.find(field);
     return found == j.end() || found->is_null() ? std::nullopt : std::optional(wall(*found));
@@ -33,7 +34,7 @@ std::vector<IpAddress> addresses_of(const Json& texts) {
     return all;
 }
 
-/// The role that a database named last; older versions did not write it.
+/// The role that a database named last.
 std::optional<MemberRecord::Named> named_of(const Json& j) {
     const auto found = j.find("named");
     if (found == j.end() || found->is_null()) return std::nullopt;
@@ -84,7 +85,7 @@ MemberRecord member_of(const Json& j) {
             .fails = j.at("fails"),
             .run_since = wall(j.at("run_since")),
             .requirements_hold = opt<bool>(j.at("requirements_hold")),
-            .keeps_up = opt<bool>(j.value("keeps_up", j.at("requirements_hold"))), // once they were one
+            .keeps_up = opt<bool>(j.at("keeps_up")),
             .degraded = j.value("degraded", false),
             .weight = opt<double>(j.value("weight", Json(nullptr))),
             .named = named_of(j),
@@ -286,13 +287,17 @@ std::string to_json(const std::vector<LearnedRecord>& known) {
 }
 
 std::optional<StoredService> service_record(std::string_view json) {
-    return read(json, [](const Json& j) {
+    return read(migrated(StoredKind::service, std::string(json)), [](const Json& j) {
         return StoredService{j.at("service").get<std::string>(), stored(j)};
     });
 }
-std::optional<MemberRecord> member_record(std::string_view json) { return read(json, member_of); }
+std::optional<MemberRecord> member_record(std::string_view json) {
+    return read(migrated(StoredKind::member, std::string(json)), member_of);
+}
 std::optional<AliasRecord> alias_record(std::string_view json) { return read(json, alias_of); }
-std::optional<LearnedRecord> learned_record(std::string_view json) { return read(json, learned_of); }
+std::optional<LearnedRecord> learned_record(std::string_view json) {
+    return read(migrated(StoredKind::learned, std::string(json)), learned_of);
+}
 
 std::string_view step_name(Hook::Step step) {
     static constexpr std::array<std::string_view, 8> words{"prepare", "fence",    "promote", "after_failover",

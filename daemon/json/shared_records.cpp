@@ -1,5 +1,6 @@
 #include "daemon/json/shared_records.hpp"
 
+#include "daemon/json/migrations.hpp"
 #include "daemon/json/parts.hpp"
 #include "policies/record_fields.hpp"
 
@@ -106,7 +107,7 @@ std::optional<SharedLatch> shared_latch(std::string_view json) {
     return record_in<SharedLatch>(parse_json(json));
 }
 std::optional<SharedDocument> shared_document(std::string_view json) {
-    return record_in<SharedDocument>(parse_json(json));
+    return record_in<SharedDocument>(parse_json(migrated(StoredKind::document, std::string(json))));
 }
 std::optional<RunbookRecord> runbook_record(std::string_view json) {
     return record_in<RunbookRecord>(parse_json(json));

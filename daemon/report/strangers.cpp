@@ -3,58 +3,11 @@
 #include "config/comparison.hpp"
 #include "daemon/json/parts.hpp"
 
-#include <algorithm>
-#include <array>
-#include <sstream>
-
 namespace fairway::daemon {
 
 using parts::Json;
 
 namespace {
-
-// Foreign text is marked (config/message.hpp). Records of earlier versions, and the messages of their nodes,
-// have no marks. In those the words of these versions show where it begins, so the lists below never change.
-
-/// These words precede the output of a hook, or the reply of a cluster's API server.
-constexpr std::array<std::string_view, 6> foreign_words{" hook failed: ",
-                                                        " hook is not known to have ended: ",
-                                                        " hook failed and was not required: ",
-                                                        " hook warns: ",
-                                                        " cannot be watched: ",
-                                                        " applier has stopped: "};
-
-/// What a database said stands in brackets behind these.
-constexpr std::array<std::string_view, 6> causes{
-    "has blocked its host",      "account or password",   "does not trust Fairway's",
-    "cannot parse its response", "has shut out its host", "does not understand its answer"};
-
-std::string without_brackets(std::string text) {
-    for (const std::string_view cause : causes) {
-        const std::size_t at = text.find(std::string(cause) + " (");
-        const std::size_t end = text.rfind("): ");
-        if (at != text.npos && end != text.npos && end > at)
-            text.erase(at + cause.size(), end + 1 - at - cause.size());
-    }
-    return text;
-}
-
-bool begins_word(std::string_view text, std::size_t at) { return at == 0 || text[at - 1] == ' '; }
-
-/// The end of the first reason that words follow.
-std::size_t end_of_reason(std::string_view text) {
-    std::size_t first = text.npos;
-    for (int r = 0; r <= static_cast<int>(Reason::internal); ++r) {
-        const std::string_view word = to_string(static_cast<Reason>(r));
-        for (std::size_t at = text.find(word); at != text.npos && at < first; at = text.find(word, at + 1)) {
-            const std::string_view rest = text.substr(at + word.size());
-            // "TARGET: REASON, WORDS" in a sentence; "TARGET REASON: WORDS" in evidence.
-            const bool sentence = rest.starts_with(", ") && text.substr(0, at).ends_with(": ");
-            if (begins_word(text, at) && (sentence || rest.starts_with(": "))) first = at + word.size();
-        }
-    }
-    return first;
-}
 
 void cut_texts(Json& j) {
     if (j.is_string()) {
@@ -64,14 +17,6 @@ void cut_texts(Json& j) {
         if (said) j["detail"] = j["ok"] == true ? "succeeded" : "failed";
         for (auto& part : j) cut_texts(part);
     }
-}
-
-std::string without_unmarked_quotes(std::string_view sentence) {
-    std::size_t end = end_of_reason(sentence);
-    for (const std::string_view words : foreign_words)
-        if (const auto at = sentence.find(words); at != sentence.npos)
-            end = std::min(end, at + words.size() - 2);
-    return without_brackets(std::string(sentence.substr(0, end)));
 }
 
 template<class... Texts> void redact(Texts&... texts) { ((texts = for_strangers(texts)), ...); }
@@ -85,20 +30,9 @@ void redact_progress(std::string& text) {
     text = percent && *percent <= 100 ? std::to_string(static_cast<int>(*percent)) + "%" : "in progress";
 }
 
-/// One line with unmarked text does not cost the others.
-std::string lines_for_strangers(const std::string& text) {
-    std::istringstream lines(without_foreign_text(text));
-    std::string told;
-    for (std::string line; std::getline(lines, line);)
-        told += (told.empty() ? "" : "\n") + for_strangers(line);
-    return told;
 }
 
-}
-
-std::string for_strangers(std::string_view sentence) {
-    return without_unmarked_quotes(without_foreign_text(sentence));
-}
+std::string for_strangers(std::string_view sentence) { return without_foreign_text(sentence); }
 
 policies::Report for_strangers(const policies::Report& report) {
     policies::Report told = report;
@@ -109,8 +43,7 @@ policies::Report for_strangers(const policies::Report& report) {
     for (auto& page : told.pages) {
         redact(page.text, page.outcome);
         if (!page.borrowed) continue;
-        redact(page.borrowed->summary);
-        page.borrowed->description = lines_for_strangers(page.borrowed->description);
+        redact(page.borrowed->summary, page.borrowed->description);
     }
     for (auto& o : told.ignored) o.why = "one of its annotations is ignored"; // the reason may name files
     for (auto& m : told.members)

@@ -11,7 +11,7 @@
 
 namespace fairway::daemon {
 
-/// "web 192.0.2.1:80: wrong_status, HTTP 500 ..." without what follows the reason.
+/// The sentence without the foreign text that it quotes (config/message.hpp).
 std::string for_strangers(std::string_view sentence);
 
 policies::Report for_strangers(const policies::Report& report);

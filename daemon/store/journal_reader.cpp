@@ -1,5 +1,6 @@
 #include "daemon/store/journal_reader.hpp"
 
+#include "daemon/json/migrations.hpp"
 #include "daemon/store/sqlite.hpp"
 
 namespace fairway::daemon {
@@ -53,8 +54,8 @@ JournalLine line(const Statement& s) {
                .datacenter = s.text(6),
                .who = s.text(7),
                .from = s.text(8),
-               .record = s.text(9),
-               .result = s.text(10)};
+               .record = migrated(StoredKind::journal_entry, s.text(9)),
+               .result = migrated(StoredKind::journal_entry, s.text(10))};
     if (const auto at = s.number(11)) l.answered = wall(at); // NULL reads as 0
     return l;
 }

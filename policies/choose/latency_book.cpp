@@ -36,11 +36,8 @@ LatencyBook::LatencyBook(LearnedSettings settings, const std::vector<LearnedReco
     : settings_(settings) {
     for (const LearnedRecord& r : restored) {
         Sites sites;
-        for (const auto& stored : r.sites) {
-            Site& s = sites[stored.datacenter] = {stored, stored.used_ms || stored.weight >= enough};
-            if (s.median.samples().empty())
-                s.median.add(s.mean_ms, s.weight); // stored before there were medians
-        }
+        for (const auto& stored : r.sites)
+            sites[stored.datacenter] = {stored, stored.used_ms || stored.weight >= enough};
         if (!sites.empty() && !book_.contains(r.network)) enter(r.network, std::move(sites));
     }
     touched_.clear();

@@ -140,7 +140,7 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
         out.transitions.push_back({.change = Change::node_lost,
                                    .severity = Severity::warning,
                                    .subject = n.name,
-                                   .reason = n.name + " in " + n.datacenter + " is unreachable: " + is.why,
+                                   .reason = n.name + " in " + n.datacenter + " is unreachable: " + foreign_text(is.why),
                                    .decided = now.mono});
     const bool departs = is.heard && is.left;
     if (heard == is.heard && present == (is.heard && !departs)) return;
@@ -163,7 +163,7 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
              .severity = is.heard ? Severity::info : Severity::warning,
              .subject = n.name,
              .reason = is.heard ? n.name + " in " + n.datacenter + " is reachable"
-                                : n.name + " in " + n.datacenter + " has become unreachable: " + is.why,
+                                : n.name + " in " + n.datacenter + " has become unreachable: " + foreign_text(is.why),
              .decided = now.mono});
     recount_all(out, now);
     review_contact(out, now);

@@ -254,7 +254,7 @@ static void remember_role(RoleTrack& t, const MemberRecord::Named& r, Now now, W
     t.known = r.role;
     t.claims = r.claims;
     t.claimed = r.claims ? last : Instant{};
-    t.reign = r.reign ? std::min(now.at(*r.reign), last) : last; // versions before did not write it
+    t.reign = r.reign ? std::min(now.at(*r.reign), last) : last;
     t.was_primary = r.role == Role::primary;
     t.epoch = r.epoch;
     t.system = r.system;
@@ -304,12 +304,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
     const WallTime alive = restored.alive.value_or(now.wall);
     std::unordered_set<const MemberRecord*> in_use;
     for (MemberState& m : members) {
-        auto it = known.find(m.spec.key());
-        if (it == known.end()) { // written when both tiers had one key
-            ProbeSpec before = m.spec;
-            before.stateful = false;
-            it = known.find(before.key());
-        }
+        const auto it = known.find(m.spec.key());
         m.presumed_alive = it == known.end() || !it->second->decided || it->second->up;
         if (it == known.end()) { // the check is another one than before: the database is not
             m.health.address_proved = proved.contains(place_in(m.spec.key()));

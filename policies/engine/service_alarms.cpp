@@ -265,7 +265,7 @@ class Alarms {
         add(AlarmId::fence_overdue,
             "the fence of " + w->from + " has not succeeded within " + brief(fence_pages_after) +
                 ", so the failover to " + w->to + " waits. The hook is still trying" +
-                (w->progress_text.empty() ? "" : ": " + w->progress_text),
+                (w->progress_text.empty() ? "" : ": " + foreign_text(w->progress_text)),
             overdue, w->from);
     }
     void stale_claim(EndpointIndex e) {

@@ -158,7 +158,7 @@ void Engine::State::report_nodes(Report& r, Now now) const {
         const ClusterNode& node = votes.cluster.nodes[n];
         r.alarms.push_back(make_alarm(AlarmId::node_lost,
                                       "the name server " + node.name + " in " + node.datacenter +
-                                          " is unreachable: " + votes.peers[n].why,
+                                          " is unreachable: " + foreign_text(votes.peers[n].why),
                                       votes.peers[n].since));
         r.alarms.back().subject = node.name;
     }

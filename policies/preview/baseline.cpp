@@ -100,9 +100,8 @@ std::string receiver_id(const AlertTarget& target) {
 Baseline baseline_of(const Engine& engine, const TargetFingerprint& fingerprint, Now now) {
     const Report report = engine.report(now);
     Baseline baseline;
-    baseline.receivers.emplace();
     for (const auto* targets : {&engine.model().alerts.alertmanagers, &engine.model().alerts.webhooks})
-        for (const AlertTarget& target : *targets) baseline.receivers->insert(receiver_id(target));
+        for (const AlertTarget& target : *targets) baseline.receivers.insert(receiver_id(target));
     std::map<std::string, TargetCondition> by_key;
     for (MemberSlot slot = 0; slot < report.members.size(); ++slot) {
         const MemberReport& m = report.members[slot];

@@ -44,8 +44,7 @@ struct Baseline {
     std::map<std::string, TargetCondition> targets{};       ///< by fingerprint
     std::map<std::string, std::set<IpAddress>> addresses{}; ///< by Endpoint::source()
     std::map<std::string, Duration> lags{};                 ///< of the standbys, by address and port
-    /// The receivers of alerts, by receiver_id(). Unset: the daemon is too old to report them.
-    std::optional<std::set<std::string>> receivers{};
+    std::set<std::string> receivers{};                      ///< of alerts, by receiver_id()
 };
 
 /// It does not reveal the URL, which may be a secret.

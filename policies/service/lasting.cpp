@@ -39,12 +39,8 @@ template<class A, Is<SwitchRecord> S> void describe(A& a, S& s) {
     a("approved", s.approved);
     a("while_frozen", s.while_frozen);
     a("blind", s.blind);
-    a("unseen", s.unseen);
-    a("by_window", s.by_window);
-    a("by_primary", s.by_primary);
     a("data_judged", s.data_judged);
     a("alone", s.alone);
-    a("by_records", s.by_records);
     a("insisted", s.insisted);
     a("stepped", s.stepped);
     a("fenced", s.fenced);
@@ -85,7 +81,7 @@ template<class A, Is<Switch> S> void describe(A& a, S& s) {
     if constexpr (A::reads) {
         SwitchRecord record;
         describe(a, record);
-        auto read = switch_of(std::move(record));
+        auto read = switch_of(record);
         if (!read) throw UnknownValue{};
         s = std::move(*read);
     } else if constexpr (!A::renumbers) {
@@ -300,8 +296,7 @@ template<class A, Is<ServiceState> S> void describe_told(A& a, S& s) {
     a("awaiting_failback", s.latch.awaiting_failback);
 }
 
-/// Everything that lasts of a service. What f21e6b5 wrote has the same names: they stay, and new ones are
-/// added.
+/// Everything that lasts of a service. The names are released, so they stay, and new ones are added.
 template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     const bool placed =
         s.latch.active && (!s.first_place.unsure || A::renumbers); // else it is only a guess so far

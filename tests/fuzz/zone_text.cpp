@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <fstream>
 
 namespace fairway::dns::testing {
 namespace {
@@ -46,7 +47,7 @@ std::vector<std::string> seed_zones() {
 void check_zone_text(std::string_view text) {
     Diagnostics problems;
     load::ZoneBuilder builder(*Name::parse("a.example"), problems);
-    static const Scratch scratch;
+    static const daemon::Scratch scratch;
     const auto file = scratch.path / "zone";
     std::ofstream(file, std::ios::binary) << text;
     load::read_zone_file(file.string(), {}, builder);

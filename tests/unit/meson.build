@@ -91,7 +91,7 @@ units = {
   'cluster': {
     'sources': files(
       'cluster/configuration_test.cpp', 'cluster/messages_test.cpp', 'cluster/right_test.cpp', 'cluster/shared_text_test.cpp',
-      'cluster/votes_test.cpp', 'cluster/formats_test.cpp',
+      'cluster/votes_test.cpp', 'cluster/formats_test.cpp', 'cluster/migrations_test.cpp',
       'kubernetes/external_dns_test.cpp', 'kubernetes/feed_test.cpp', 'kubernetes/heard_test.cpp',
       'kubernetes/inventory_test.cpp', 'kubernetes/joins_test.cpp',
       'kubernetes/sources_test.cpp'),

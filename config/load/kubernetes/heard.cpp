@@ -40,10 +40,7 @@ std::string heard_text(const HeardSources& heard) {
 HeardSources heard_in(const std::string& text) {
     HeardSources heard;
     const std::size_t line = text.rfind(std::string("- {") + heard_key(false));
-    if (line == std::string::npos) {
-        for (const Join& j : joins_in(text)) heard.insert(source_of(j.object));
-        return heard;
-    }
+    if (line == std::string::npos) return heard;
     Diagnostics ignored;
     const auto lists = parse_yaml(text.substr(line + 2), "", ignored);
     for (const bool external_dns : {false, true})

@@ -12,7 +12,6 @@ namespace fairway::load {
 
 /// The line that follows joins_text(). joins_in() skips it.
 std::string heard_text(const HeardSources& heard);
-/// Earlier versions stored no such line. Then the sources of the stored requests count as heard.
 HeardSources heard_in(const std::string& text);
 
 ObjectSource source_of(const KubernetesObject& object);

@@ -98,11 +98,6 @@ class ZoneReader {
         return std::exchange(errors_, errors_before) == 0;
     }
 
-    void text(std::string_view content) {
-        file_ = std::make_shared<const std::string>();
-        entries(content);
-    }
-
     void single(std::string_view text, const std::shared_ptr<const std::string>& file, int line, int column) {
         file_ = file;
         column_ = column;

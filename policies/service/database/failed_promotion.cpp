@@ -79,7 +79,7 @@ void adopt_promotion_result(ServiceState& s, const ServiceContext& c) {
 }
 
 void end_failed_promotion(ServiceState& s, const ServiceContext& c, std::string why) {
-    // Older versions only log the end of a rejoin that has no instance.
+    // Other nodes receive it as the end of a rejoin that has no instance.
     s.history.untold.push_back({.id = s.failed_promotion->switch_id,
                                 .to = c.datacenter(s.failed_promotion->to),
                                 .reason = std::move(why),

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 namespace fairway::policies {
 
@@ -21,62 +20,6 @@ std::optional<SwitchStep> step_named(std::string_view word) {
     for (int step = 0; step <= static_cast<int>(SwitchStep::obsolete); ++step)
         if (to_string(static_cast<SwitchStep>(step)) == word) return static_cast<SwitchStep>(step);
     return std::nullopt;
-}
-
-// ---- records of formats 0 to 4
-
-bool mentions(std::string_view text, std::string_view phrase) { return text.find(phrase) != text.npos; }
-
-/// The id is "SERVICE:eEPOCH:TARGET", or has "e-" or "mMOVES" in the middle.
-void recover_origin(SwitchRecord& r) {
-    const std::size_t colon = r.id.find(':');
-    r.service = r.id.substr(0, colon);
-    if (colon == std::string::npos || r.id.compare(colon, 2, ":e") != 0) return;
-    std::uint64_t epoch = 0;
-    const std::string_view digits = std::string_view(r.id).substr(colon + 2);
-    if (std::from_chars(digits.begin(), digits.end(), epoch).ec == std::errc{}) r.epoch = epoch;
-}
-
-/// A line of the trail is "TIME NODE: the STEP hook failed: ...". Empty: the last one is another.
-std::string node_of_failure(const SwitchRecord& r) {
-    const std::string failure = "the " + r.resume + " hook failed";
-    if (r.trail.empty() || !r.failure.starts_with(failure)) return {};
-    const std::string& line = r.trail.back();
-    const std::size_t end = line.find(": " + failure);
-    if (end == std::string::npos) return {};
-    const std::size_t begin = line.rfind(' ', end) + 1;
-    return line.substr(begin, end - begin);
-}
-
-/// Only two blockers are accepted for no other reason than that the switch waits for them.
-void recover_wait(SwitchRecord& r) {
-    if (mentions(r.failure, "which standby has the last commits"))
-        r.wait_blocker = to_string(Waiver{BlockerId::less_advanced});
-    if (r.failure.ends_with("neither a primary nor a standby") || r.failure.ends_with("is still a standby"))
-        r.wait_blocker = to_string(Waiver{BlockerId::target_unseen});
-    r.wait_node = node_of_failure(r);
-    if (r.by_primary) r.wait_cause = word_for(Wait::Cause::old_primary);
-    else if (r.by_records) r.wait_cause = word_for(Wait::Cause::lock);
-    else if (!r.wait_node.empty()) r.wait_cause = word_for(Wait::Cause::hook_failed);
-    else if (!r.wait_blocker.empty()) r.wait_cause = word_for(Wait::Cause::blocker);
-}
-
-/// Format 0 names the accepted datacenters only in `unseen`.
-void recover_unseen(SwitchRecord& r) {
-    constexpr std::string_view separator = " and ";
-    for (std::size_t begin = 0; begin < r.unseen.size();) {
-        const std::size_t end = std::min(r.unseen.find(separator, begin), r.unseen.size());
-        r.accepted.push_back(to_string(Waiver{BlockerId::unknown_site, r.unseen.substr(begin, end - begin)}));
-        begin = end + separator.size();
-    }
-}
-
-void upgrade(SwitchRecord& r) {
-    recover_origin(r);
-    recover_wait(r);
-    recover_unseen(r);
-    if (!r.trail.empty() && mentions(r.trail.back(), "the promote hook was requested"))
-        r.last_hook = HookRun{.step = SwitchStep::promote, .requested = r.step_since};
 }
 
 // ---- from the fields to the types
@@ -158,8 +101,6 @@ SwitchRecord record_of(const Switch& s) {
         r.wait_node = s.wait->node;
         if (s.wait->cause == Wait::Cause::blocker) r.wait_blocker = to_string(s.wait->blocker);
     }
-    r.by_primary = s.waits_for(Wait::Cause::old_primary);
-    r.by_records = s.waits_for(Wait::Cause::lock);
 
     r.fence_begun = s.fence.begun();
     r.fence_skipped = s.fence.skipped();
@@ -180,15 +121,13 @@ SwitchRecord record_of(const Switch& s) {
     r.insisted = s.accepts_two_primaries();
     r.blind = s.accepts_unknown();
     r.alone = s.alone();
-    r.unseen = unseen_sites(s.waivers);
     return r;
 }
 
-std::optional<Switch> switch_of(SwitchRecord record) {
+std::optional<Switch> switch_of(const SwitchRecord& record) {
     const bool waits = record.step == awaiting_approval;
     const auto step = step_named(waits ? record.resume : record.step);
     if (!step) return std::nullopt;
-    if (record.service.empty()) upgrade(record);
     Switch s{.step = *step, .fence = fence_of(record), .waivers = waivers_of(record)};
     copy_common(record, s);
     s.resumed_at = step_named(record.resume).value_or(SwitchStep::prepare);

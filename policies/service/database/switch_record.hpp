@@ -1,7 +1,6 @@
 // A switch as it is stored and sent to other nodes (docs/internals/formats.md).
 //
-// Released versions read and write these fields, so each keeps its meaning. What their records hold only in a
-// sentence or an id is recovered here, and nowhere else.
+// Released versions read and write these fields, so each keeps its meaning.
 #pragma once
 
 #include "policies/switch.hpp"
@@ -26,15 +25,14 @@ struct SwitchRecord {
     bool fence_begun = false, fence_skipped = false, unfenced = false;
     bool no_loss = false, by_positions = false;
     bool insisted = false, blind = false, alone = false;
-    bool by_window = false, by_primary = false, by_records = false;
-    std::string failure, fence_failure, given_up, unseen, instance, progress_text;
+    std::string failure, fence_failure, given_up, instance, progress_text;
     std::vector<std::string> accepted, trail, warnings;
     std::string promote_error;
     std::optional<std::uint64_t> term;
     std::uint64_t progress = 0;
 
-    // Format 5. An earlier version drops them when it passes a switch on.
-    std::string service; ///< empty: the record is of an earlier format
+    // Format 5
+    std::string service;
     std::optional<std::uint64_t> epoch;
     std::optional<HookRun> last_hook;
     std::string wait_cause, wait_blocker, wait_node;
@@ -42,13 +40,13 @@ struct SwitchRecord {
     bool powered_off = false; ///< format 7
 
     // Format 10
-    std::optional<WallTime> voided_fence; ///< in place of `fenced`, so that no earlier version relies on it
+    std::optional<WallTime> voided_fence; ///< in place of `fenced`, if the fence may have been undone
     bool delivered = false, site_lost = false, site_returned = false, automatic_rollback = false;
 };
 
 SwitchRecord record_of(const Switch& s);
 
 /// Unset: this version does not know its step.
-std::optional<Switch> switch_of(SwitchRecord record);
+std::optional<Switch> switch_of(const SwitchRecord& record);
 
 } // namespace fairway::policies

@@ -35,22 +35,10 @@ TEST_CASE("the status page is known by addresses, by our own names and by those 
 }
 
 TEST_CASE("strangers are told the reason of the closed list, not the target's words") {
-    CHECK(for_strangers("web 192.0.2.1:80: wrong_status, HTTP 500 password=hunter2") ==
-          "web 192.0.2.1:80: wrong_status");
-    CHECK(for_strangers("web 192.0.2.1:80 reported_down: hunter2, lag: 3") ==
-          "web 192.0.2.1:80 reported_down");
-    CHECK(for_strangers("the fence hook failed: exit status 1: hunter2") == "the fence hook failed");
-    CHECK(for_strangers("The cluster in west cannot be watched: HTTP 500: hunter2") ==
-          "The cluster in west cannot be watched");
-    CHECK(for_strangers("east answers; it refuses Fairway's account or password (FATAL: (hunter2): no): mend "
-                        "it (check db, x:1)") ==
-          "east answers; it refuses Fairway's account or password: mend it (check db, x:1)");
-    for (const std::string cause : {"it has blocked its host", "Fairway cannot parse its response",
-                                    "it has shut out its host", "Fairway does not understand its answer"})
-        CHECK(for_strangers(cause + " (hunter2): fix it") == cause + ": fix it");
     for (const char* ours : {"east is down", "both checks pass", "west was 40 s behind at 14:01: look first"})
         CHECK(for_strangers(ours) == ours);
-    CHECK(json_for_strangers(R"({"evidence":["web 192.0.2.1:80 refused: hunter2"],"id":7})") ==
+    CHECK(json_for_strangers(R"({"evidence":["web 192.0.2.1:80 refused: )" + foreign_text("hunter2") +
+                             R"("],"id":7})") ==
           R"({"evidence":["web 192.0.2.1:80 refused"],"id":7})");
     CHECK(json_for_strangers(R"({"ok":false,"detail":"exit status 1: hunter2","took_ms":3})") ==
           R"({"ok":false,"detail":"failed","took_ms":3})");
@@ -114,16 +102,15 @@ TEST_CASE("an incident tells strangers the reason of a failure, and not what the
     policies::Report report;
     report.incidents.push_back({.id = "check",
                                 .text = "The check x of 192.0.2.1 in east fails since 15:43 UTC: "
-                                        "reported_down, pw."});
+                                        "reported_down, " + foreign_text("pw")});
     CHECK(for_strangers(report).incidents.at(0).text ==
           "The check x of 192.0.2.1 in east fails since 15:43 UTC: reported_down");
 }
 
-TEST_CASE("the detail of a reason is hidden with its marks, and by the rules of version 0.2 without them") {
+TEST_CASE("the detail of a reason is hidden with its marks") {
     for (int r = 0; r <= static_cast<int>(Reason::internal); ++r) {
         const auto reason = static_cast<Reason>(r);
         const std::string text = "the check fails: " + reason_with_id(reason, foreign_text("hunter2"));
         CHECK(for_strangers(text).ends_with(std::string(to_string(reason)) + ")"));
-        CHECK(for_strangers(unmarked(text)).find("hunter2") == std::string::npos);
     }
 }

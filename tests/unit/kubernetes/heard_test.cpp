@@ -20,7 +20,6 @@ TEST_CASE("the heard sources are stored beside the requests, and neither disturb
     }
 }
 
-TEST_CASE("the sources of the requests that an earlier version stored count as heard") {
-    CHECK(load::heard_in(load::joins_text(stored_joins)) == HeardSources{{"east", false}, {"west", true}});
+TEST_CASE("without a file no source has been heard") {
     CHECK(load::heard_in("").empty());
 }

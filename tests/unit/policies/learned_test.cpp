@@ -130,15 +130,6 @@ TEST_CASE("a network counts once two datacenters have three samples") {
     CHECK(book.use_of(net("192.0.2.0/24")) == SampleUse::counts);
 }
 
-TEST_CASE("a record without samples has its mean as its median") {
-    LatencyBook book({}, {{net("192.0.2.0/24"), {{"east", 31.4, 9, noon, 31}}}});
-    CHECK_FALSE(book.settle(noon));
-    CHECK(used(book, "192.0.2.0/24", "east") == 31);
-    tell(book, "192.0.2.0/24", "east", 80, noon, 10);
-    book.settle(noon + 10s);
-    CHECK(used(book, "192.0.2.0/24", "east") == 80);
-}
-
 TEST_CASE("an old measurement counts half as much each half-life, and is forgotten in the end") {
     LatencyBook book = empty(4096, 10min);
     tell(book, "192.0.2.0/24", "east", 100, noon, 8);
