@@ -161,7 +161,7 @@ TEST_CASE("the announcement of a pair has its released bytes") {
     Votes m;
     m.said.announcement = {.hooks = {{"shop", {.ability = Ability::able, .automatic = true}}}};
     m.said.announcement->pair = m.said.announcement->hooks["shop"].alone = true;
-    check_votes(m, "03000000000000000000010000010473686f7004010000000101", "00000000");
+    check_votes(m, "03000000000000000000010000010473686f7005010000000101", "00000000");
     const Announcement read = *std::get<Votes>(*decode(encode(m, now), now)).said.announcement;
     CHECK(read.pair);
     CHECK(read.hooks.at("shop").alone);

@@ -206,7 +206,7 @@ TEST_CASE("whatever is cut off or changed is refused or read, and takes no more 
     const std::string whole = encode(votes(), now);
     std::size_t read = 0;
     for (std::size_t n = 0; n < whole.size(); ++n) read += decode(whole.substr(0, n), now).has_value();
-    CHECK(read == 1); // where a message of format 1 ends
+    CHECK(read == 9); // before each of the sections that may be omitted
     for (int i = 0; i < 50000; ++i) {
         std::string broken = whole;
         for (int k = 0; k < 3; ++k) broken[random() % broken.size()] = static_cast<char>(random());
