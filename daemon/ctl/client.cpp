@@ -56,7 +56,7 @@ bool is_in_summary(std::string_view parent, std::string_view name) {
 } // namespace
 
 Answer Client::noted(Answer answer) {
-    has_reached_ |= answer.reached;
+    has_reached_ |= answer.reached && answer.status != 401;
     return answer;
 }
 

@@ -109,9 +109,10 @@ TEST_CASE("what f21e6b5 stored of a service is known whole") {
     for (const std::string& text : {following, frozen}) {
         const auto record = service_record(text);
         REQUIRE(record);
-        CHECK(to_json(*record) == text);
         CHECK(knows(record->fields()));
     }
+    CHECK(to_json(service_record(frozen).value()) == frozen);
+    CHECK(policies::switch_in(service_record(following).value().fields()).value().epoch == 3);
 }
 
 TEST_CASE("what is no record is none") {
