@@ -236,7 +236,8 @@ TEST_CASE("pages: all nodes show the warning of the promote hook until the old p
     c.story.kill("east");
     c.pager.runs(80s);
     for (const char* node : {"ns2", "ns3"})
-        CHECK(c.story.alarm(node, "replication_relaxed").ends_with("Synchronous replication is off."));
+        CHECK(fairway::unmarked(c.story.alarm(node, "replication_relaxed"))
+                  .ends_with("Synchronous replication is off."));
     c.story.revive("east");
     c.pager.runs(150s);
     for (const Stands& each : paging_nodes) CHECK(c.story.alarm(each.node, "replication_relaxed") == "");
