@@ -169,9 +169,10 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
     if (!model->kubernetes.empty())
         model->unheard = load::unheard_sources(
             *model, *loaded.joining,
-            before.heard ? *before.heard
-                         : load::heard_in(migrated(
-                               StoredKind::joins, read_text_file(load::joins_file(model->state.directory)).text)));
+            before.heard
+                ? *before.heard
+                : load::heard_in(migrated(StoredKind::joins,
+                                          read_text_file(load::joins_file(model->state.directory)).text)));
     if (!loaded.fallback) {
         loaded.files = std::make_shared<const SourceFiles>(source_files(files));
         for (const std::string& path : loaded.source->data_files())

@@ -110,7 +110,8 @@ void OwnAlarms::configuration(const std::string& file, OperatorMessage why, bool
     constexpr std::string_view repetition = "the configuration is refused: ";
     if (why.prose.starts_with(repetition)) why.prose.erase(0, repetition.size());
     if (!why.empty())
-        why.prose = "An older configuration is in force, because " + file + " was refused: " + foreign_text(why.prose);
+        why.prose = "An older configuration is in force, because " + file +
+                    " was refused: " + foreign_text(why.prose);
     set(with_severity(make_alarm(AlarmId::configuration, why),
                       started_on_other_ ? Severity::critical : Severity::warning),
         true);

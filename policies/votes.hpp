@@ -81,7 +81,7 @@ struct PeerState {
     bool left = false;    ///< it has said goodbye: its votes count for a while, and it acts no more
     std::string version{};
     std::optional<Duration> clock{}; ///< how far its clock is ahead
-    bool too_old = false; ///< its `version` is refused
+    bool too_old = false;            ///< its `version` is refused
 };
 
 /// How far a node can run the hooks of a service now (L28). The node with the highest one runs them.

@@ -288,8 +288,9 @@ struct FlatCommand {
     bool unhealthy = false;
 };
 
-/// The retry of a rejoin and the dry run of a failover are sent as the approval of a switch that cannot exist,
-/// because 0.6.0 reads them only in that form. Their real kinds are read too, so the next release can send those.
+/// The retry of a rejoin and the dry run of a failover are sent as the approval of a switch that cannot
+/// exist, because 0.6.0 reads them only in that form. Their real kinds are read too, so the next release can
+/// send those.
 constexpr std::string_view rejoin_of = "rejoin of ", failover_dry_run_of = "dry run of the failover of ";
 
 FlatCommand flatten(const Command& command) {
@@ -341,7 +342,8 @@ decltype(Command::what) unflatten(const FlatCommand& c) {
 
 template<class A> void transfer(A& a, Is<Order> auto& o) {
     FlatCommand c = flatten(o.command);
-    a(o.number), a.enumerator(c.kind, FlatCommand::Kind::retry_rejoin), a(o.command.operator_name, c.subject, c.to);
+    a(o.number), a.enumerator(c.kind, FlatCommand::Kind::retry_rejoin),
+        a(o.command.operator_name, c.subject, c.to);
     a.flags(o.command.while_frozen, c.dry_run, c.two_primaries, c.unknown, c.without_cluster, c.force,
             c.unhealthy);
     if (A::reads ? !a.at_end() : !o.command.reason.empty()) a(o.command.reason);

@@ -170,8 +170,7 @@ void Peers::take(NodeIndex n, Hello hello) {
     if (is_too_old(hello.version)) {
         peer.hello.version = hello.version;
         streams_.end(n);
-        return ended(n, "it runs Fairway " + hello.version +
-                            ", which is too old for this node. Install " +
+        return ended(n, "it runs Fairway " + hello.version + ", which is too old for this node. Install " +
                             std::string(oldest_supported_release) + " on " + cluster_.nodes[n].name);
     }
     const bool first = !std::exchange(peer.greeted, true);

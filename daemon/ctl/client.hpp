@@ -45,7 +45,9 @@ class Client {
     std::string follow(const std::string& path, const std::function<bool(bool news)>& tick);
     const std::string& place() const { return way_.url.empty() ? way_.socket : way_.url; }
     bool remote() const { return !way_.url.empty(); }
-    bool has_reached() const { return has_reached_; } ///< the daemon has responded, and has not refused the token
+    bool has_reached() const {
+        return has_reached_;
+    } ///< the daemon has responded, and has not refused the token
 
   private:
     Answer noted(Answer answer);

@@ -38,7 +38,8 @@ void recover_origin(Json& running) {
 
 std::string last_of_trail(const Json& running) {
     const Json& trail = parts::at(running, "trail");
-    return trail.is_array() && !trail.empty() && trail.back().is_string() ? trail.back().get<std::string>() : "";
+    return trail.is_array() && !trail.empty() && trail.back().is_string() ? trail.back().get<std::string>()
+                                                                          : "";
 }
 
 /// A line of the trail is "TIME NODE: the STEP hook failed: ...". Empty: the last one is another.

@@ -38,7 +38,7 @@ std::string to_json(const std::vector<policies::Incident>& incidents, std::size_
 /// `not_stored`: why what was decided is not on disk.
 std::string to_json(const policies::CommandResult& r, const std::optional<std::string>& not_stored = {});
 std::string to_json(const LoggedTransition& h, Now now); ///< the transition with its number
-JournalEntry command_entry(const policies::Command& c); ///< what, whereabouts, and the command itself
+JournalEntry command_entry(const policies::Command& c);  ///< what, whereabouts, and the command itself
 
 /// What a hook is told (manual: runbook hooks).
 std::string hook_json(const Service& service, const policies::HookRequest& request);

@@ -137,11 +137,12 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
     const bool heard = votes.hears(node), present = votes.is_present(node);
     const ClusterNode& n = votes.cluster.nodes[node];
     if (is.too_old && has_other_version && !heard) // once, although it connects every second
-        out.transitions.push_back({.change = Change::node_lost,
-                                   .severity = Severity::warning,
-                                   .subject = n.name,
-                                   .reason = n.name + " in " + n.datacenter + " is unreachable: " + foreign_text(is.why),
-                                   .decided = now.mono});
+        out.transitions.push_back(
+            {.change = Change::node_lost,
+             .severity = Severity::warning,
+             .subject = n.name,
+             .reason = n.name + " in " + n.datacenter + " is unreachable: " + foreign_text(is.why),
+             .decided = now.mono});
     const bool departs = is.heard && is.left;
     if (heard == is.heard && present == (is.heard && !departs)) return;
     votes.heard = is.heard ? votes.heard | only(node) : votes.heard & ~only(node);
@@ -158,13 +159,14 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
     else if (!votes.connecting) votes.majority_since.reset();
     votes.informed = true;
     if (heard != is.heard)
-        out.transitions.push_back(
-            {.change = is.heard ? Change::node_heard : Change::node_lost,
-             .severity = is.heard ? Severity::info : Severity::warning,
-             .subject = n.name,
-             .reason = is.heard ? n.name + " in " + n.datacenter + " is reachable"
-                                : n.name + " in " + n.datacenter + " has become unreachable: " + foreign_text(is.why),
-             .decided = now.mono});
+        out.transitions.push_back({.change = is.heard ? Change::node_heard : Change::node_lost,
+                                   .severity = is.heard ? Severity::info : Severity::warning,
+                                   .subject = n.name,
+                                   .reason = is.heard
+                                                 ? n.name + " in " + n.datacenter + " is reachable"
+                                                 : n.name + " in " + n.datacenter +
+                                                       " has become unreachable: " + foreign_text(is.why),
+                                   .decided = now.mono});
     recount_all(out, now);
     review_contact(out, now);
     mark_all(); // it may be this node's turn to run the hooks

@@ -189,7 +189,8 @@ TEST_CASE("the retry of a rejoin and the dry run of a failover are read by their
 }
 
 TEST_CASE("only a release before the previous one is too old") {
-    for (const char* version : {"0.1.0", "0.1.0+20261225T082434.f05b147", "0.5.0+20270103T144030.91f03ac", "0.5.10"})
+    for (const char* version :
+         {"0.1.0", "0.1.0+20261225T082434.f05b147", "0.5.0+20270103T144030.91f03ac", "0.5.10"})
         CHECK(is_too_old(version));
     for (const char* version : {"0.60.0", "1.0.0+20280101T000000.1234567", "", "main", "0.5"})
         CHECK_FALSE(is_too_old(version));

@@ -16,8 +16,9 @@ namespace {
 
 /// As 0.3.0 writes a switch that waits before its promotion.
 parts::Json old_switch() {
-    return {{"id", "shop.test A:e7:west"}, {"step", "awaiting approval"}, {"from", "east"}, {"to", "west"},
-            {"resume", "promote"},         {"fence_begun", true},         {"fenced", 1000}, {"step_since", 2000}};
+    return {
+        {"id", "shop.test A:e7:west"}, {"step", "awaiting approval"}, {"from", "east"}, {"to", "west"},
+        {"resume", "promote"},         {"fence_begun", true},         {"fenced", 1000}, {"step_since", 2000}};
 }
 
 Switch restored_switch(const parts::Json& running) {
@@ -79,7 +80,8 @@ TEST_CASE("an old switch has the cause of its wait in flags and sentences") {
 TEST_CASE("an old switch names the accepted datacenters in one text") {
     parts::Json r = old_switch();
     r["unseen"] = "eu and west";
-    CHECK(restored_switch(r).waivers == Waivers{{BlockerId::unknown_site, "eu"}, {BlockerId::unknown_site, "west"}});
+    CHECK(restored_switch(r).waivers ==
+          Waivers{{BlockerId::unknown_site, "eu"}, {BlockerId::unknown_site, "west"}});
 }
 
 TEST_CASE("the sentences of a present switch are not read") {
@@ -99,10 +101,12 @@ TEST_CASE("a document in etcd is migrated like the record of a service") {
 }
 
 TEST_CASE("the quotations in old texts are marked") {
-    CHECK(public_part("web 192.0.2.1:80: wrong_status, HTTP 500 hunter2") == "web 192.0.2.1:80: wrong_status");
+    CHECK(public_part("web 192.0.2.1:80: wrong_status, HTTP 500 hunter2") ==
+          "web 192.0.2.1:80: wrong_status");
     CHECK(public_part("web 192.0.2.1:80 reported_down: hunter2, lag: 3") == "web 192.0.2.1:80 reported_down");
     CHECK(public_part("the fence hook failed: exit status 1:\nhunter2.") == "the fence hook failed.");
-    CHECK(public_part("The cluster in west cannot be watched: hunter2") == "The cluster in west cannot be watched");
+    CHECK(public_part("The cluster in west cannot be watched: hunter2") ==
+          "The cluster in west cannot be watched");
     CHECK(public_part("it refuses Fairway's account or password (FATAL: (hunter2): no): fix it") ==
           "it refuses Fairway's account or password");
     CHECK(public_part("the fence hook failed: hunter2\nWest is healthy.", "description") ==
@@ -147,8 +151,9 @@ TEST_CASE("old hints get the fields that they lack") {
 }
 
 TEST_CASE("the sources of the requests in an old kubernetes.yaml have responded") {
-    const std::vector<Join> joins{{{KubernetesObject::Kind::ingress, "shop", "web", "east"}, "shop.example.com"},
-                                  {{KubernetesObject::Kind::record, "", "shop.example.com", "west"}, "shop.example.com"}};
+    const std::vector<Join> joins{
+        {{KubernetesObject::Kind::ingress, "shop", "web", "east"}, "shop.example.com"},
+        {{KubernetesObject::Kind::record, "", "shop.example.com", "west"}, "shop.example.com"}};
     const std::string old = load::joins_text(joins), present = old + load::heard_text({});
     CHECK(load::heard_in(migrated(StoredKind::joins, old)) == HeardSources{{"east", false}, {"west", true}});
     CHECK(migrated(StoredKind::joins, present) == present);

@@ -38,8 +38,7 @@ TEST_CASE("strangers are told the reason of the closed list, not the target's wo
     for (const char* ours : {"east is down", "both checks pass", "west was 40 s behind at 14:01: look first"})
         CHECK(for_strangers(ours) == ours);
     CHECK(json_for_strangers(R"({"evidence":["web 192.0.2.1:80 refused: )" + foreign_text("hunter2") +
-                             R"("],"id":7})") ==
-          R"({"evidence":["web 192.0.2.1:80 refused"],"id":7})");
+                             R"("],"id":7})") == R"({"evidence":["web 192.0.2.1:80 refused"],"id":7})");
     CHECK(json_for_strangers(R"({"ok":false,"detail":"exit status 1: hunter2","took_ms":3})") ==
           R"({"ok":false,"detail":"failed","took_ms":3})");
     CHECK(event_for_strangers("id: 1\nevent: hook\ndata: {\"ok\":false,\"detail\":\"hunter2\"}\n\n") ==
@@ -102,7 +101,8 @@ TEST_CASE("an incident tells strangers the reason of a failure, and not what the
     policies::Report report;
     report.incidents.push_back({.id = "check",
                                 .text = "The check x of 192.0.2.1 in east fails since 15:43 UTC: "
-                                        "reported_down, " + foreign_text("pw")});
+                                        "reported_down, " +
+                                        foreign_text("pw")});
     CHECK(for_strangers(report).incidents.at(0).text ==
           "The check x of 192.0.2.1 in east fails since 15:43 UTC: reported_down");
 }

@@ -1,6 +1,6 @@
 // The rules of the message itself: header, EDNS, client subnet, sizes. Byte by byte.
-#include "tests/unit/dns/oracle.hpp"
 #include "tests/unit/config/client_classes.hpp"
+#include "tests/unit/dns/oracle.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // What must hold of every message, tried on many that chance has made; ldns reads them.
-#include "tests/unit/dns/oracle.hpp"
 #include "tests/unit/config/client_classes.hpp"
+#include "tests/unit/dns/oracle.hpp"
 
 #include <doctest/doctest.h>
 

@@ -20,6 +20,4 @@ TEST_CASE("the heard sources are stored beside the requests, and neither disturb
     }
 }
 
-TEST_CASE("without a file no source has been heard") {
-    CHECK(load::heard_in("").empty());
-}
+TEST_CASE("without a file no source has been heard") { CHECK(load::heard_in("").empty()); }
