@@ -1,46 +1,41 @@
 #include "config/encoding.hpp"
 
+#include <curl/curl.h>
+#include <openssl/evp.h>
+
+#include <memory>
+
 namespace fairway {
+namespace {
 
-constexpr std::string_view base64_digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-std::string base64_encode(std::string_view bytes) {
-    std::string out;
-    for (std::size_t i = 0; i < bytes.size(); i += 3) {
-        unsigned group = 0;
-        for (std::size_t k = 0; k < 3; ++k)
-            group = group << 8 | (i + k < bytes.size() ? static_cast<unsigned char>(bytes[i + k]) : 0U);
-        for (std::size_t k = 0; k < 4; ++k)
-            out += i + k <= bytes.size() ? base64_digits[group >> (18 - 6 * k) & 63] : '=';
-    }
+/// Applies EVP_EncodeBlock or EVP_DecodeBlock. Returns an empty string if it fails.
+std::string base64_block(decltype(&EVP_EncodeBlock) convert, std::string_view in) {
+    std::string out((in.size() + 2) / 3 * 4 + 1, '\0');
+    const int size = convert(reinterpret_cast<unsigned char*>(out.data()),
+                             reinterpret_cast<const unsigned char*>(in.data()), static_cast<int>(in.size()));
+    out.resize(size < 0 ? 0 : static_cast<std::size_t>(size));
     return out;
 }
 
+} // namespace
+
+std::string base64_encode(std::string_view bytes) { return base64_block(&EVP_EncodeBlock, bytes); }
+
 std::optional<std::string> base64_decode(std::string_view text) {
-    if (text.empty() || text.size() % 4) return std::nullopt;
-    const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with("=");
-    std::string out;
-    unsigned bits = 0;
-    for (std::size_t i = 0; i + padding < text.size(); ++i) {
-        const auto digit = base64_digits.find(text[i]);
-        if (digit == base64_digits.npos) return std::nullopt;
-        bits = bits << 6 | static_cast<unsigned>(digit);
-        if (i % 4) out += static_cast<char>(bits >> (6 - 2 * (i % 4)));
-    }
-    return out;
+    // OpenSSL skips white space at both ends, and decodes `=` as zero bits wherever it is.
+    const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
+    if (text.empty() || text.size() % 4 != 0 || text.find('=') < text.size() - padding) return std::nullopt;
+    std::string bytes = base64_block(&EVP_DecodeBlock, text);
+    if (bytes.size() != text.size() / 4 * 3) return std::nullopt;
+    bytes.resize(bytes.size() - padding);
+    return bytes;
 }
 
 std::string percent_encode(std::string_view text) {
-    constexpr std::string_view hex = "0123456789ABCDEF";
-    std::string out;
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        const bool unreserved = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                                c == '-' || c == '.' || c == '_' || c == '~';
-        if (unreserved) out += c;
-        else out.append({'%', hex[byte >> 4], hex[byte & 15]});
-    }
-    return out;
+    if (text.empty()) return {}; // for a length of 0, libcurl calls strlen()
+    const std::unique_ptr<char, decltype(&curl_free)> escaped(
+        curl_easy_escape(nullptr, text.data(), static_cast<int>(text.size())), curl_free);
+    return escaped ? escaped.get() : "";
 }
 
 } // namespace fairway

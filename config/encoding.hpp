@@ -13,6 +13,7 @@ std::string base64_encode(std::string_view bytes);
 std::optional<std::string> base64_decode(std::string_view text);
 
 /// Escapes all but the unreserved characters (RFC 3986 section 2.3), for a path segment or a query value.
+/// Returns an empty string if the result would exceed libcurl's limit of 24 MB.
 std::string percent_encode(std::string_view text);
 
 } // namespace fairway

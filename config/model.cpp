@@ -1,5 +1,7 @@
 #include "config/model.hpp"
 
+#include "config/url.hpp"
+
 #include <algorithm>
 #include <cmath>
 
@@ -89,5 +91,7 @@ std::size_t MinHealthy::of(std::size_t addresses) const {
     const auto by_share = static_cast<std::size_t>(std::ceil(share * static_cast<double>(addresses) - 1e-9));
     return std::max<std::size_t>(1, std::min(addresses, std::max<std::size_t>(count, by_share)));
 }
+
+std::string AlertTarget::host() const { return Url::parse(url).value_or(Url{}).authority(); }
 
 } // namespace fairway

@@ -120,10 +120,7 @@ struct AlertTarget {
     Format format = Format::transitions;
     bool operator==(const AlertTarget&) const = default;
 
-    std::string host() const {
-        const auto begin = url.find("://") + 3;
-        return url.substr(begin, url.find_first_of("/?#", begin) - begin);
-    }
+    std::string host() const; ///< with the port, if the URL names one
 };
 
 struct AlertSettings {

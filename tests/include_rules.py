@@ -68,7 +68,7 @@ PURE_BUT = {
 }
 
 # Library: its headers, and where they may be included. Within each place they stand in one source file
-# (with its header), or, where the place is marked with *, in a folder of glue.
+# (with its header), or, where the place is marked with *, in a folder of glue. A place may also be one file.
 LIBRARIES = {
     "brotli": (["brotli/"], ["probes/", "tests/ *"]),
     "c-ares": (["ares.h"], ["probes/"]),
@@ -79,14 +79,14 @@ LIBRARIES = {
     "ldns": (["ldns/"], ["config/load/", "probes/", "daemon/json/", "daemon/ctl/", "tests/ *"]),
     "libbson": (["bson/"], ["probes/"]),
     "libidn2": (["idn2.h"], ["config/load/"]),
-    "libcurl": (["curl/"], ["probes/", "daemon/client/ *", "tests/ *"]),
+    "libcurl": (["curl/"], ["config/encoding.cpp", "config/url.cpp", "probes/", "daemon/client/ *", "tests/ *"]),
     "libmaxminddb": (["maxminddb.h"], ["config/load/"]),
     "libmicrohttpd": (["microhttpd.h"], ["daemon/http/"]),
     "libpq": (["libpq-fe.h"], ["probes/"]),
     "libsystemd": (["systemd/"], ["daemon/base/"]),
     "libuv": (["uv.h"], ["probes/", "dns/", "tests/ *"]),
     "nlohmann-json": (["nlohmann/"], ["config/json/ *", "daemon/json/ *", "daemon/http/", "daemon/ctl/ *", "tests/ *"]),
-    "OpenSSL": (["openssl/"], ["config/load/ *", "dns/ *", "probes/ *", "daemon/cluster/ *", "tests/ *"]),
+    "OpenSSL": (["openssl/"], ["config/encoding.cpp", "config/load/ *", "dns/ *", "probes/ *", "daemon/cluster/ *", "tests/ *"]),
     "PCRE2": (["pcre2.h"], ["config/load/", "probes/"]),
     "prometheus-cpp": (["prometheus/"], ["daemon/ *"]),
     "spdlog": (["spdlog/"], ["daemon/log/"]),
@@ -145,7 +145,7 @@ def foreign_breach(path, header, homes):
         return f"<{header}> belongs to no library of the table: add it, with the place where it may be included"
     for place in LIBRARIES[library][1]:
         name, _, glue = place.partition(" ")
-        if name == folder or name == "tests/" and path.startswith(name):
+        if name in (folder, path) or name == "tests/" and path.startswith(name):
             if not glue:
                 homes.setdefault((library, name), {}).setdefault(path.rsplit(".", 1)[0], path)
             return None

@@ -1,14 +1,14 @@
 // alerts: whom alarms and transitions are told.
 #include "config/load/binding.hpp"
 #include "config/load/secret_file.hpp"
+#include "config/url.hpp"
 
 namespace fairway::load {
 namespace {
 
-bool is_web(std::string_view url) {
-    const auto start = url.find("://") + 3;
-    return (url.starts_with("http://") || url.starts_with("https://")) && start < url.size() &&
-           url.find('@') == std::string_view::npos;
+bool is_web(std::string_view text) {
+    const std::optional<Url> url = Url::parse(text);
+    return url && !url->has_user;
 }
 
 /// A URL, or {url, token, ca}.
@@ -19,7 +19,7 @@ void read_target(const Node& n, const std::string& path, std::vector<AlertTarget
     if (!is_web(t.url)) // which is not quoted: it is a secret, nearly right as it may be
         return b.problems.error(m.get("url")->place(),
                                 "the URL in `" + path.substr(0, path.rfind('.')) + "` must be http://HOST... or "
-                                 "https://HOST..., without a user or a password");
+                                 "https://HOST..., without a user, a password or spaces");
     read_secret_file(m, "token", t.token_file);
     read_file(m, "ca", t.ca_file);
     using enum AlertTarget::Format;

@@ -5,6 +5,7 @@
 #include "config/load/secret_file.hpp"
 #include "config/load/text_file.hpp"
 #include "config/text.hpp"
+#include "config/url.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -15,21 +16,13 @@ namespace {
 
 /// https://HOST:PORT and nothing behind it.
 bool read_url(const Mapping& m, ClusterNode& node) {
-    std::string url;
-    if (!m.read("url", url)) return false;
-    constexpr std::string_view scheme = "https://";
-    const auto colon = url.rfind(':');
-    std::string_view host, port;
-    if (url.starts_with(scheme) && colon >= scheme.size()) {
-        host = std::string_view(url).substr(scheme.size(), colon - scheme.size());
-        port = std::string_view(url).substr(colon + 1);
-        if (port.ends_with('/')) port.remove_suffix(1);
-    }
-    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-    node.port = exact_integer<std::uint16_t>(port).value_or(0);
-    if (host.empty() || host.find_first_of("/@[]") != host.npos || node.port == 0)
+    std::string text;
+    if (!m.read("url", text)) return false;
+    const std::optional<Url> url = Url::parse(text);
+    if (!url || !url->uses_tls() || url->has_user || !url->has_port || url->port == 0 || url->target() != "/")
         return m.refuse("url", "https://HOST:PORT"), false;
-    node.host = host;
+    node.host = url->host;
+    node.port = url->port;
     return true;
 }
 
@@ -161,16 +154,21 @@ void choose_for_two(const Mapping& m, const Cluster& c, Binding& b) {
             "that it is isolated and keeps them in the answers. Add a reference, or set `no_quorum: hold`");
 }
 
+/// An IPv6 address has several spellings.
+bool is_same_host(const std::string& a, const std::string& b) {
+    const std::optional<IpAddress> address = IpAddress::parse(a);
+    return address ? address == IpAddress::parse(b) : a == b;
+}
+
 /// The place of a member is known if it runs on the host of a name server. Otherwise its host is its place.
 void review_places_of_etcd(const Mapping& m, const Cluster& c, Binding& b) {
     std::map<std::string, std::size_t> members;
-    for (std::string_view url : c.etcd.endpoints) {
-        url.remove_prefix(url.rfind('/') + 1);
-        const std::string_view host =
-            url.starts_with('[') ? url.substr(1, url.find(']') - 1) : url.substr(0, url.find(':'));
-        const auto node = std::ranges::find_if(
-            c.nodes, [&](const ClusterNode& n) { return n.host == host || n.etcd_host == host; });
-        ++members[node == c.nodes.end() ? std::string(host) : node->datacenter];
+    for (const std::string& url : c.etcd.endpoints) {
+        const std::string host = Url::parse(url).value_or(Url{}).host;
+        const auto node = std::ranges::find_if(c.nodes, [&](const ClusterNode& n) {
+            return is_same_host(n.host, host) || is_same_host(n.etcd_host, host);
+        });
+        ++members[node == c.nodes.end() ? host : node->datacenter];
         b.model.cluster.etcd.hosts.push_back(node == c.nodes.end() ? std::nullopt : c.find(node->name));
     }
     for (const ClusterNode& node : c.nodes)
@@ -195,7 +193,7 @@ void read_etcd(const Mapping& cluster, Binding& b) {
     m.read("endpoints", e.endpoints);
     for (std::string& url : e.endpoints) {
         while (url.ends_with('/')) url.pop_back();
-        if (!url.starts_with("https://") && !url.starts_with("http://"))
+        if (!Url::parse(url))
             wrong(*m.get("endpoints"), *find_key("cluster.etcd.endpoints.[]"), b.problems,
                   "https://HOST:PORT");
     }

@@ -4,6 +4,7 @@
 #include "config/load/programs.hpp"
 #include "config/probe_spec.hpp"
 #include "config/sentence.hpp"
+#include "config/url.hpp"
 
 #include <algorithm>
 #include <array>
@@ -55,9 +56,9 @@ const std::filesystem::path& shipped_directory() {
 }
 
 /// https, or http where nobody can listen.
-bool hook_url(std::string_view url) {
-    if (is_loopback_url(url)) return true;
-    return url.starts_with("https://") && url.size() > std::string_view("https://").size();
+bool hook_url(std::string_view text) {
+    const std::optional<Url> url = Url::parse(text);
+    return url && (url->uses_tls() || is_loopback_url(text));
 }
 
 void read_exec(const Mapping& m, Hook& hook) {

@@ -1,5 +1,7 @@
 #include "daemon/client/destination.hpp"
 
+#include "config/url.hpp"
+
 #include <curl/curl.h>
 
 #include <cstdlib>
@@ -11,25 +13,6 @@ namespace {
 
 /// A healthy resolver responds within this time. After it, a request uses the last known addresses.
 constexpr Duration lookup_wait = 250ms;
-
-class Url {
-  public:
-    explicit Url(const std::string& text) { set(CURLUPART_URL, text); }
-
-    void set(CURLUPart part, const std::string& text) {
-        curl_url_set(url_.get(), part, text.c_str(), CURLU_GUESS_SCHEME | CURLU_NON_SUPPORT_SCHEME);
-    }
-    /// Returns an empty string if the part is missing or the URL is invalid.
-    std::string get(CURLUPart part, unsigned flags = 0) const {
-        char* text = nullptr;
-        curl_url_get(url_.get(), part, &text, flags);
-        const std::unique_ptr<char, decltype(&curl_free)> owner(text, curl_free);
-        return text ? text : "";
-    }
-
-  private:
-    std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> url_{curl_url(), curl_url_cleanup};
-};
 
 /// Asks libcurl, so that no_proxy has exactly its meaning. The transfer is aborted at its first name lookup,
 /// where the error code shows whose name that was. It can open no socket.
@@ -48,29 +31,28 @@ bool goes_through_proxy(const std::string& url) {
 }
 
 /// Returns the proxy that libcurl will use, in its order of precedence (lib/url.c, detect_proxy).
-std::optional<Url> proxy_for(const Url& url) {
-    const bool tls = url.get(CURLUPART_SCHEME) == "https";
+std::optional<Url> proxy_for(const Request& request, bool tls) {
+    if (!request.proxy_from_environment) return std::nullopt;
     for (const char* variable :
          {tls ? "https_proxy" : "http_proxy", tls ? "HTTPS_PROXY" : "all_proxy", "all_proxy", "ALL_PROXY"})
         if (const char* value = std::getenv(variable); value && *value)
-            return goes_through_proxy(url.get(CURLUPART_URL)) ? std::optional(Url(value)) : std::nullopt;
+            return goes_through_proxy(request.url) ? Url::parse_proxy(value) : std::nullopt;
     return std::nullopt;
 }
 
 struct Host {
-    std::string name, port;
+    std::string name;
+    std::uint16_t port;
     CURLcode unresolved;
 };
 
 /// Returns the hosts whose addresses libcurl will need.
-std::vector<Host> hosts_for(const Url& url, bool proxy_from_environment) {
-    const Host server{url.get(CURLUPART_HOST), url.get(CURLUPART_PORT, CURLU_DEFAULT_PORT),
-                      CURLE_COULDNT_RESOLVE_HOST};
-    const std::optional<Url> proxy = proxy_from_environment ? proxy_for(url) : std::nullopt;
+std::vector<Host> hosts_for(const Url& url, const std::optional<Url>& proxy) {
+    const Host server{url.host, url.port, CURLE_COULDNT_RESOLVE_HOST};
     if (!proxy) return {server};
-    const std::string scheme = proxy->get(CURLUPART_SCHEME);
-    Host first{proxy->get(CURLUPART_HOST), proxy->get(CURLUPART_PORT), CURLE_COULDNT_RESOLVE_PROXY};
-    if (first.port.empty()) first.port = scheme == "https" ? "443" : "1080";
+    const std::string& scheme = proxy->scheme;
+    Host first{proxy->host, proxy->port, CURLE_COULDNT_RESOLVE_PROXY};
+    if (!proxy->has_port && !proxy->uses_tls()) first.port = 1080;
     // These protocols send the proxy an address. All others send it the name of the server.
     if (scheme == "socks" || scheme == "socks4" || scheme == "socks5") return {first, server};
     return {first};
@@ -78,12 +60,7 @@ std::vector<Host> hosts_for(const Url& url, bool proxy_from_environment) {
 
 /// libcurl needs no lookup for an IP address or for localhost (RFC 6761), and rejects an empty host.
 bool needs_lookup(const std::string& host) {
-    return !host.empty() && !host.starts_with('[') && !IpAddress::parse(host) &&
-           !("." + host).ends_with(".localhost");
-}
-
-std::string bracketed(const std::string& host) {
-    return host.find(':') == host.npos ? host : "[" + host + "]";
+    return !host.empty() && !IpAddress::parse(host) && !("." + host).ends_with(".localhost");
 }
 
 } // namespace
@@ -91,8 +68,8 @@ std::string bracketed(const std::string& host) {
 Task<Destination> find_destination(probes::AddressBook& names, const Request& request, unsigned rotation) {
     Destination destination{.url = request.url};
     if (!request.unix_socket.empty()) co_return destination;
-    Url url(request.url);
-    const std::vector<Host> hosts = hosts_for(url, request.proxy_from_environment);
+    Url url = Url::parse(request.url).value_or(Url{}); // libcurl reports an invalid one
+    const std::vector<Host> hosts = hosts_for(url, proxy_for(request, url.uses_tls()));
     for (const Host& host : hosts) {
         if (!needs_lookup(host.name)) continue;
         Task<probes::Resolution> finding = names.find(host.name, lookup_wait);
@@ -101,16 +78,16 @@ Task<Destination> find_destination(probes::AddressBook& names, const Request& re
             destination.problem = std::string(curl_easy_strerror(host.unresolved)) + ": " + found.error;
             co_return destination;
         }
-        std::string entry = host.name + ":" + host.port;
+        std::string entry = host.name + ":" + std::to_string(host.port);
         for (std::size_t i = 0, n = found.addresses.size(); i < n; ++i)
-            entry += (i == 0 ? ":" : ",") + bracketed(found.addresses[(i + rotation) % n].to_string());
+            entry += (i == 0 ? ":" : ",") + url_host(found.addresses[(i + rotation) % n].to_string());
         destination.addresses.push_back(std::move(entry));
     }
     // libcurl verifies the host of the URL, so the server name goes there and the connection is redirected.
     if (!request.trust.server_name.empty()) {
-        destination.connect_to.push_back("::" + url.get(CURLUPART_HOST) + ":");
-        url.set(CURLUPART_HOST, bracketed(request.trust.server_name));
-        destination.url = url.get(CURLUPART_URL);
+        destination.connect_to.push_back("::" + url_host(url.host) + ":");
+        url.host = request.trust.server_name;
+        destination.url = url.scheme + "://" + url.authority() + url.target();
     }
     co_return destination;
 }

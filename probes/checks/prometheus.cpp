@@ -7,6 +7,7 @@
 #include "config/encoding.hpp"
 #include "config/json/value.hpp"
 #include "config/text.hpp"
+#include "config/url.hpp"
 #include "probes/checks/check.hpp"
 #include "probes/checks/facts.hpp"
 #include "probes/checks/tools.hpp"
@@ -19,31 +20,12 @@ namespace {
 
 constexpr std::size_t result_limit = 1024 * 1024; // bytes: some thousand samples, where one is meant
 
-struct Server {
-    std::string scheme, host, path; ///< host without brackets
-    std::uint16_t port = 0;
-};
-
-std::optional<Server> parse(std::string_view url) {
-    Server s;
-    const std::size_t colon = url.find("://");
-    if (colon == url.npos) return std::nullopt;
-    s.scheme = url.substr(0, colon);
-    url.remove_prefix(colon + 3);
-    const std::size_t slash = std::min(url.find('/'), url.size());
-    s.path = url.substr(slash);
-    while (s.path.ends_with('/')) s.path.pop_back();
-    std::string_view authority = url.substr(0, slash);
-    const bool bracketed = authority.starts_with('[');
-    const std::size_t end = bracketed ? authority.find(']') : authority.find(':');
-    s.host = authority.substr(bracketed, bracketed ? end - 1 : end);
-    s.port = s.scheme == "https" ? 443 : 80;
-    const std::size_t port = authority.find(':', bracketed ? end : 0);
-    if (port == authority.npos) return s;
-    const auto given = exact_integer<std::uint16_t>(authority.substr(port + 1));
-    if (!given) return std::nullopt;
-    s.port = *given;
-    return s;
+/// The path of the result has no final slash.
+std::optional<Url> server_of(const PrometheusCheck& check) {
+    std::optional<Url> url = Url::parse(check.url);
+    if (!url || url->has_user || url->query) return std::nullopt;
+    while (url->path.ends_with('/')) url->path.pop_back();
+    return url;
 }
 
 std::string replaced(std::string text, std::string_view word, const std::string& by) {
@@ -59,12 +41,9 @@ std::string query_of(const PrometheusCheck& check, const Look& at) {
     return replaced(std::move(q), "$datacenter", at.spec.datacenter);
 }
 
-HttpRequest request_of(const PrometheusCheck& check, const Look& at, const Server& server,
-                       const IpAddress& ip) {
+HttpRequest request_of(const PrometheusCheck& check, const Look& at, const Url& server, const IpAddress& ip) {
     HttpRequest r;
-    const bool v6 = server.host.find(':') != std::string::npos;
-    r.url = server.scheme + "://" + (v6 ? "[" + server.host + "]" : server.host) + ":" +
-            std::to_string(server.port) + server.path +
+    r.url = server.scheme + "://" + server.authority() + server.path +
             "/api/v1/query?query=" + percent_encode(query_of(check, at));
     r.headers = {"Connection: close"};
     r.address = {ip, server.port};
@@ -127,14 +106,16 @@ Finding judge(const PrometheusCheck& check, const std::string& datacenter, const
 } // namespace
 
 std::optional<std::string> name_asked(const PrometheusCheck& check) {
-    const auto server = parse(check.url);
+    const auto server = server_of(check);
     return server ? std::optional(server->host) : std::nullopt;
 }
 
 Task<Finding> look(const PrometheusCheck& check, Look at) {
     at.silence = Reason::no_data;
-    const std::optional<Server> server = parse(check.url);
-    if (!server) co_return because(Reason::internal, "no URL of a server: " + check.url);
+    const std::optional<Url> server = server_of(check);
+    if (!server) // The URL is not quoted, because it may contain a password.
+        co_return because(Reason::internal,
+                          "`url` must be http[s]://HOST[:PORT][/PREFIX], without a user or a query");
     Task<Resolution> resolving = at.tools.book.find(server->host);
     const Resolution known = co_await resolving;
     if (known.addresses.empty()) co_return no_data(known.error);

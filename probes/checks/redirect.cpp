@@ -1,7 +1,8 @@
 #include "probes/checks/redirect.hpp"
 
+#include "config/encoding.hpp"
 #include "config/text.hpp"
-#include "probes/glue/curl.hpp"
+#include "config/url.hpp"
 
 #include <algorithm>
 
@@ -9,29 +10,21 @@ namespace fairway::probes {
 
 namespace {
 
-struct Authority {
-    std::string host; ///< in lower case, without a final dot
-    std::string port; ///< empty: none is named
-};
-
-/// RFC 3986 section 3.2. User information stays in the host, which then matches no name.
-Authority authority_of(std::string_view text) {
-    const std::size_t colon = text.rfind(':');
-    const bool has_port = colon != std::string_view::npos && !text.ends_with(']');
-    std::string_view host = has_port ? text.substr(0, colon) : text;
+/// Returns the host in lower case, without a final dot.
+std::string comparable_host(const Url& url) {
+    std::string_view host = url.host;
     if (host.ends_with('.')) host.remove_suffix(1);
-    return {lower_case(host), std::string(has_port ? text.substr(colon + 1) : "")};
+    return lower_case(host);
 }
 
 } // namespace
 
 std::string url_encoded(std::string_view text) {
-    constexpr std::string_view digits = "0123456789ABCDEF";
     std::string encoded;
     for (const char c : text) {
         const auto octet = static_cast<unsigned char>(c);
         if (octet > ' ' && octet < 0x7f) encoded += c;
-        else encoded.append({'%', digits[octet / 16], digits[octet % 16]});
+        else encoded += percent_encode({&c, 1});
     }
     return encoded;
 }
@@ -44,19 +37,14 @@ std::string resolved_location(std::string_view location, const std::string& base
 
 std::optional<std::string> path_at_target(std::string_view location, bool tls,
                                           std::span<const std::string> names, std::uint16_t port) {
-    const std::string_view scheme = tls ? "https://" : "http://";
-    if (lower_case(location.substr(0, scheme.size())) != scheme) return std::nullopt;
-    location.remove_prefix(scheme.size());
-    const std::size_t end = std::min(location.find_first_of("/?#"), location.size());
-    const Authority to = authority_of(location.substr(0, end));
+    const std::optional<Url> to = Url::parse(location);
+    if (!to || to->uses_tls() != tls || to->has_user) return std::nullopt;
     const bool stays = std::ranges::any_of(names, [&](const std::string& name) {
-        const Authority asked = authority_of(name);
-        return !asked.host.empty() && to.host == asked.host &&
-               (to.port.empty() || to.port == std::to_string(port) || to.port == asked.port);
+        const std::optional<Url> asked = Url::parse("http://" + name);
+        return asked && comparable_host(*to) == comparable_host(*asked) &&
+               (!to->has_port || to->port == port || (asked->has_port && to->port == asked->port));
     });
-    if (!stays) return std::nullopt;
-    const std::string rest(location.substr(end));
-    return rest.starts_with('/') ? rest : '/' + rest;
+    return stays ? std::optional(to->target()) : std::nullopt;
 }
 
 } // namespace fairway::probes

@@ -491,17 +491,6 @@ Task<std::optional<HttpAnswer>> attempt(Curl::Impl& curl, const HttpRequest& req
 
 } // namespace
 
-std::optional<std::string> resolved_url(const std::string& reference, const std::string& base) {
-    const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> url(curl_url(), curl_url_cleanup);
-    char* text = nullptr;
-    if (!url || curl_url_set(url.get(), CURLUPART_URL, base.c_str(), 0) != CURLUE_OK ||
-        curl_url_set(url.get(), CURLUPART_URL, reference.c_str(), CURLU_NON_SUPPORT_SCHEME) != CURLUE_OK ||
-        curl_url_get(url.get(), CURLUPART_URL, &text, 0) != CURLUE_OK)
-        return std::nullopt;
-    const std::unique_ptr<char, decltype(&curl_free)> owned(text, curl_free);
-    return text;
-}
-
 Task<HttpAnswer> Curl::perform(HttpRequest request, Reason& silence) {
     std::shared_ptr<Impl>& known = pools_[{request.tls.ca_file, request.http2}];
     if (!known) known = std::make_shared<Impl>(loop_, kept_);

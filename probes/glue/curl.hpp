@@ -63,7 +63,4 @@ class Curl {
     std::map<std::pair<std::string, bool>, std::shared_ptr<Impl>> pools_;
 };
 
-/// RFC 3986 section 5.2. Unset: `reference` is no URL.
-std::optional<std::string> resolved_url(const std::string& reference, const std::string& base);
-
 } // namespace fairway::probes

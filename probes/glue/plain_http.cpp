@@ -17,12 +17,12 @@ namespace {
 
 constexpr std::size_t piece = 4096; // bytes a read: nearly every answer in one
 
-struct Url {
+struct RequestTarget {
     std::string_view authority, path;
 };
 
 /// Of "http://name:port/path": a fragment is never sent (RFC 9110 section 4.2.5).
-Url parts(std::string_view url) {
+RequestTarget parts(std::string_view url) {
     url = url.substr(0, url.find('#'));
     const std::size_t begin = std::string_view("http://").size();
     const std::size_t slash = std::min(url.find('/', begin), url.size());

@@ -23,7 +23,7 @@ units = {
       'config/text_test.cpp', 'config/transfer_keys_test.cpp', 'config/typed_test.cpp', 'config/vocabulary_test.cpp',
       'config/wire_kinds_test.cpp', 'config/zone_test.cpp', 'config/conflicts_test.cpp', 'config/certificates_test.cpp',
       'config/visit_log_test.cpp', 'config/hooks_test.cpp', 'config/first_file_test.cpp', 'config/sparse_test.cpp',
-      'config/blind_spots_test.cpp', 'config/check_defaults_test.cpp'),
+      'config/blind_spots_test.cpp', 'config/url_test.cpp', 'config/check_defaults_test.cpp'),
     'dependencies': [config_load_dep],
     'cpp_args': ['-DTEST_DATA="' + top / 'tests/unit/config/data"', '-DTEST_EXAMPLES="' + top / 'packaging/examples"'],
   },

@@ -149,6 +149,21 @@ TEST_CASE("a check has one name on all nodes, whatever its rhythm, files and acc
     CHECK(tls_check == name("{type: https, name: a, tls: {ca: pem}}"));
 }
 
+TEST_CASE("the URL of a node is https://HOST:PORT, and an address matches in any spelling") {
+    const auto with_url = [](const std::string& url, const std::string& more = "") {
+        return with("{name: ns1}", three + "    ns3: {datacenter: east, url: '" + url + "'" + more + "}\n",
+                    "  etcd: {endpoints: ['https://[2001:DB8:0:0::9]:2379']}\n");
+    };
+    for (const std::string url : {"http://ns3:9555", "https://ns3", "https://ns3:0", "https://me@ns3:9555",
+                                  "https://ns3:9555/path", "https://ns3:9555?query"})
+        CHECK_MESSAGE(!with_url(url).model, url);
+    for (const Loaded& l : {with_url("https://[2001:db8::9]:443/"),
+                            with_url("https://ns3:9555", ", etcd_host: '[2001:DB8:0:0::9]'")}) {
+        REQUIRE_MESSAGE(l.model, l.told());
+        CHECK(l.model->cluster.etcd.hosts.at(0) == l.model->cluster.find("ns3"));
+    }
+}
+
 TEST_CASE("etcd_host locates a member of etcd that has another address than its node") {
     const auto with_host = [](const std::string& host) {
         return with("{name: ns1}", three + node("ns3", "east", ", etcd_host: '" + host + "'"),

@@ -114,11 +114,13 @@ TEST_CASE("base64 matches the test vectors of RFC 4648, and rejects anything els
         CHECK(base64_decode(text) == bytes);
     }
     CHECK(base64_encode("").empty());
-    for (const char* bad : {"", "Zg", "Zg=", "Z===", "====", "Zg==Zg==", "Zm9\n", "-_8A"})
+    for (const char* bad : {"", "Zg", "Zg=", "Z===", "====", "Zg==Zg==", "Zm9\n", "-_8A", "Zm9v\n\n\n\n",
+                            "    Zm9v", "Zm9v----", "Z=9v", "Zg=\n"})
         CHECK_FALSE(base64_decode(bad));
 }
 
 TEST_CASE("percent-encoding keeps only the unreserved characters") {
+    CHECK(percent_encode(std::string_view("text").substr(0, 0)).empty());
     CHECK(percent_encode("azAZ09-._~") == "azAZ09-._~");
     CHECK(percent_encode({"a b/%+\xc3\xa9\0", 9}) == "a%20b%2F%25%2B%C3%A9%00");
 }
