@@ -107,10 +107,8 @@ bool is_unroutable(const IpAddress& address) noexcept {
            in(0xc0a8, 16);
 }
 
-bool is_loopback_url(std::string_view url) {
-    for (std::string_view start : {"http://127.", "http://[::1]", "http://localhost:", "http://localhost/"})
-        if (url.starts_with(start)) return true;
-    return false;
+bool is_loopback(const IpAddress& address) {
+    return address.family == Family::v4 ? address.bytes[0] == 127 : address == IpAddress::parse("::1");
 }
 
 } // namespace fairway

@@ -54,7 +54,7 @@ Prefix network_of(IpAddress address, unsigned length);
 /// the same result.
 bool is_unroutable(const IpAddress& address) noexcept;
 
-/// Whether the URL is plain HTTP to this machine.
-bool is_loopback_url(std::string_view url);
+/// Whether the address is in 127.0.0.0/8, or is ::1.
+bool is_loopback(const IpAddress& address);
 
 } // namespace fairway

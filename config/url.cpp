@@ -1,5 +1,6 @@
 #include "config/url.hpp"
 
+#include "config/address.hpp"
 #include "config/text.hpp"
 
 #include <curl/curl.h>
@@ -52,6 +53,11 @@ std::optional<Url> Url::parse(std::string_view text) {
 
 std::optional<Url> Url::parse_proxy(std::string_view text) {
     return split_url(text, CURLU_GUESS_SCHEME | CURLU_NON_SUPPORT_SCHEME);
+}
+
+bool Url::is_loopback() const {
+    const std::optional<IpAddress> address = IpAddress::parse(host);
+    return address ? fairway::is_loopback(*address) : host == "localhost";
 }
 
 std::string Url::authority() const { return url_host(host) + (has_port ? ':' + std::to_string(port) : ""); }

@@ -24,6 +24,10 @@ struct Url {
     static std::optional<Url> parse_proxy(std::string_view text);
 
     bool uses_tls() const { return scheme == "https"; }
+    /// Whether the host is a loopback address, or `localhost`, which libcurl resolves without a lookup.
+    bool is_loopback() const;
+    /// Whether a request may carry a secret: it is encrypted, or stays on this machine.
+    bool is_confidential() const { return uses_tls() || is_loopback(); }
     std::string authority() const; ///< HOST, or HOST:PORT if `has_port`
     std::string target() const;    ///< the path and the query
 };

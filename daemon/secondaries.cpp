@@ -25,10 +25,6 @@ constexpr std::size_t most_notify_sources = 8, most_missing_serials = 64;
 
 std::uint64_t tsig_time(WallTime t) { return static_cast<std::uint64_t>(t.time_since_epoch() / 1s); }
 
-bool is_loopback_address(const IpAddress& a) {
-    return a.family == fairway::Family::v4 ? a.bytes[0] == 127 : a == IpAddress::parse("::1");
-}
-
 /// Fails if no route leads from `from` to `to`. With an unspecified `from` the kernel chooses the source.
 Descriptor connected_udp(const IpAddress& from, const SocketAddress& to) {
     Descriptor s(socket(to.ip.family == fairway::Family::v6 ? AF_INET6 : AF_INET,
@@ -51,7 +47,7 @@ std::vector<IpAddress> notify_sources(const std::vector<SocketAddress>& listen, 
     for (const SocketAddress& a : listen)
         if (a.ip.family == secondary.family && !a.ip.unspecified()) all.push_back(a.ip);
     std::ranges::stable_partition(
-        all, [&](const IpAddress& a) { return is_loopback_address(a) == is_loopback_address(secondary); });
+        all, [&](const IpAddress& a) { return is_loopback(a) == is_loopback(secondary); });
     all.resize(std::min(all.size(), most_notify_sources - 1));
     all.push_back({secondary.family});
     return all;

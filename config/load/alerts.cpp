@@ -25,7 +25,7 @@ void read_target(const Node& n, const std::string& path, std::vector<AlertTarget
     using enum AlertTarget::Format;
     if (path.starts_with("alerts.webhooks"))
         m.choose("format", t.format, {{"transitions", transitions}, {"incidents", incidents}});
-    if (!t.token_file.empty() && !t.url.starts_with("https://") && !is_loopback_url(t.url))
+    if (!t.token_file.empty() && !Url::parse(t.url).value_or(Url{}).is_confidential())
         return b.problems.error(m.place_of("token"),
                                 "`token` is a secret, so the URL must begin with https://");
     out.push_back(std::move(t));

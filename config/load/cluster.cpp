@@ -205,6 +205,14 @@ void read_etcd(const Mapping& cluster, Binding& b) {
     if (e.ca_file.empty()) e.ca_file = b.model.cluster.ca_file;
     if (!e.user.empty() && e.password_file.empty())
         b.problems.error(m.place(), "`user` of `cluster.etcd` needs a `password_file`");
+    const auto is_exposed = [](const std::string& text) {
+        const std::optional<Url> url = Url::parse(text);
+        return url && !url->is_confidential();
+    };
+    if (!e.user.empty() && std::ranges::any_of(e.endpoints, is_exposed))
+        b.problems.warning(m.place_of("endpoints"),
+                           "the password of the etcd user is sent in clear text to an endpoint that begins "
+                           "with http://. Use https://");
     if (e.endpoints.size() % 2 == 0 && !e.endpoints.empty())
         b.problems.warning(m.place(), "an etcd of " + std::to_string(e.endpoints.size()) +
                                           " members survives no more losses than one of " +

@@ -58,7 +58,7 @@ const std::filesystem::path& shipped_directory() {
 /// https, or http where nobody can listen.
 bool hook_url(std::string_view text) {
     const std::optional<Url> url = Url::parse(text);
-    return url && (url->uses_tls() || is_loopback_url(text));
+    return url && url->is_confidential();
 }
 
 void read_exec(const Mapping& m, Hook& hook) {

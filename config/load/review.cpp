@@ -259,10 +259,6 @@ void all_down_needs_references(Binding& b) {
                                       "`self_doubt.references`");
 }
 
-bool loopback(const IpAddress& a) {
-    return a.family == Family::v4 ? a.bytes[0] == 127 : a == *IpAddress::parse("::1");
-}
-
 /// The datacenter in whose network an address lies: a /24, a /48, or further than the answers' networks tell.
 std::optional<DatacenterIndex> located(const IpAddress& a, const Model& m) {
     const std::size_t octets = a.family == Family::v4 ? 3 : 6;
@@ -285,7 +281,7 @@ void note_unlinked_servers(Service& s, const Binding& b) {
 void spread_of_name_servers(std::size_t z, Binding& b) {
     const auto& addresses = b.zones[z].name_server_addresses;
     if (addresses.empty() || b.model.datacenters.size() < 2 ||
-        std::all_of(addresses.begin(), addresses.end(), loopback))
+        std::all_of(addresses.begin(), addresses.end(), is_loopback))
         return;
     std::set<std::optional<DatacenterIndex>> where;
     for (const IpAddress& a : addresses) where.insert(located(a, b.model));

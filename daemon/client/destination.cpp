@@ -32,7 +32,6 @@ bool goes_through_proxy(const std::string& url) {
 
 /// Returns the proxy that libcurl will use, in its order of precedence (lib/url.c, detect_proxy).
 std::optional<Url> proxy_for(const Request& request, bool tls) {
-    if (!request.proxy_from_environment) return std::nullopt;
     for (const char* variable :
          {tls ? "https_proxy" : "http_proxy", tls ? "HTTPS_PROXY" : "all_proxy", "all_proxy", "ALL_PROXY"})
         if (const char* value = std::getenv(variable); value && *value)
@@ -69,7 +68,11 @@ Task<Destination> find_destination(probes::AddressBook& names, const Request& re
     Destination destination{.url = request.url};
     if (!request.unix_socket.empty()) co_return destination;
     Url url = Url::parse(request.url).value_or(Url{}); // libcurl reports an invalid one
-    const std::vector<Host> hosts = hosts_for(url, proxy_for(request, url.uses_tls()));
+    // Plain HTTP to loopback may carry a secret, which a proxy would receive in clear text.
+    destination.may_use_proxy = request.proxy_from_environment && (url.uses_tls() || !url.is_loopback());
+    const std::optional<Url> proxy =
+        destination.may_use_proxy ? proxy_for(request, url.uses_tls()) : std::nullopt;
+    const std::vector<Host> hosts = hosts_for(url, proxy);
     for (const Host& host : hosts) {
         if (!needs_lookup(host.name)) continue;
         Task<probes::Resolution> finding = names.find(host.name, lookup_wait);

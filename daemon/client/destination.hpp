@@ -14,6 +14,7 @@ struct Destination {
     std::string url{};                     ///< its host is the TLS server name
     std::vector<std::string> connect_to{}; ///< for CURLOPT_CONNECT_TO
     std::vector<std::string> addresses{};  ///< for CURLOPT_RESOLVE
+    bool may_use_proxy = false;            ///< libcurl obeys the proxy variables
     std::string problem{};
 };
 

@@ -97,7 +97,7 @@ class Session::Transfer {
         set_list(CURLOPT_CONNECT_TO, destination.connect_to);
         set_list(CURLOPT_RESOLVE, destination.addresses);
         if (!request_.unix_socket.empty()) set(CURLOPT_UNIX_SOCKET_PATH, request_.unix_socket.c_str());
-        if (!request_.proxy_from_environment) set(CURLOPT_PROXY, "");
+        if (!destination.may_use_proxy) set(CURLOPT_PROXY, "");
         set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
         // With HTTP/2, requests would share a connection, and libcurl would keep it after a timeout.
         set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));

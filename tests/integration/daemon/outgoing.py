@@ -149,16 +149,18 @@ def _(world: World) -> None:
     equal(server.targets, ["/v1/status"], "the requests without --ca-file")
 
 
-@story("webhooks, hooks and fairwayctl obey the proxy variables, and etcd does not")
+@story("webhooks, hooks and fairwayctl obey the proxy variables, but etcd and plain HTTP to loopback do not")
 def _(world: World) -> None:
     proxy, server = Receiver(), Receiver()
-    exempt = f"http://127.0.0.1:{server.port}/exempt"
+    exempt, loopback = f"{server.url}/exempt", f"http://127.0.0.1:{server.port}/loopback"
     hidden = "http://hidden.example.test"  # only the proxy would know its address
-    node = world.start(server.url, [f'"{hidden}/webhook"', f'"{exempt}"'], hook="https://hidden.example.test/hook",
-                       env={"http_proxy": proxy.url, "https_proxy": f"{SERVER}:{proxy.port}", "no_proxy": "127.0.0.0/8"})
+    etcd = server.url.replace(SERVER, "localhost")  # which no_proxy does not list
+    node = world.start(etcd, [f'"{hidden}/webhook"', f'"{exempt}"', f'"{loopback}"'], hook="https://hidden.example.test/hook",
+                       env={"http_proxy": proxy.url, "https_proxy": f"{SERVER}:{proxy.port}", "no_proxy": SERVER})
     cause_transition(node)
     node.try_ctl("preflight", WWW)
     server.wait_for("/exempt")
+    server.wait_for("/loopback")
     server.wait_for("/v3/kv/range")
     proxy.wait_for(f"{hidden}/webhook")
     proxy.wait_for("hidden.example.test:443")

@@ -164,6 +164,20 @@ TEST_CASE("the URL of a node is https://HOST:PORT, and an address matches in any
     }
 }
 
+TEST_CASE("an etcd password that would leave the machine in clear text causes a warning") {
+    const auto warns = [](const std::string& url,
+                          const std::string& login = ", user: u, password_file: pem") {
+        const Loaded l = with("{name: ns1}", three, "  etcd: {endpoints: ['" + url + "']" + login + "}\n");
+        REQUIRE_MESSAGE(l.model, l.told());
+        return l.told().find("clear text") != std::string::npos;
+    };
+    CHECK(warns("http://10.0.0.9:2379"));
+    CHECK(warns("http://127.example.com:2379"));
+    CHECK_FALSE(warns("http://127.0.0.1:2379"));
+    CHECK_FALSE(warns("https://10.0.0.9:2379"));
+    CHECK_FALSE(warns("http://10.0.0.9:2379", ""));
+}
+
 TEST_CASE("etcd_host locates a member of etcd that has another address than its node") {
     const auto with_host = [](const std::string& host) {
         return with("{name: ns1}", three + node("ns3", "east", ", etcd_host: '" + host + "'"),

@@ -37,3 +37,39 @@ TEST_CASE("the host of an alert target omits the secret parts of its URL") {
     CHECK(AlertTarget{.url = "https://chat.example:8443/secret?key=secret"}.host() == "chat.example:8443");
     CHECK(AlertTarget{.url = "https://chat.example?key=secret"}.host() == "chat.example");
 }
+
+TEST_CASE("a token or a hook request is sent in clear text only to a loopback address") {
+    const std::map<std::string, bool> accepted{
+        {"https://pager.example.com/", true},
+        {"http://127.0.0.1:9093/", true},
+        {"http://127.8.9.10", true},
+        {"http://[::1]:9093/", true},
+        {"http://localhost:9093", true},
+        {"http://localhost/", true},
+        {"http://pager.example.com/", false},
+        {"http://127.example.com", false},
+        {"http://127.0.0.1.example.com/", false},
+        {"http://127.0.0.256/", false},
+        {"http://127.0.0.1@evil.example", false},
+        {"http://127.0.0.1:80@evil.example/", false},
+        {"http://localhost:80@evil.example/", false},
+        {"http://[::1]@evil.example/", false},
+        {"http://[::1].example.com/", false},
+        {"http://localhost.example.com", false},
+        {"http://evil.example#@127.0.0.1/", false},
+        {"http://evil.example?@127.0.0.1/", false},
+    };
+    for (const auto& row : accepted) {
+        const std::string url = "'" + row.first + "'";
+        const std::string target = "[{url: " + url + ", token: token}]}\n";
+        const std::string hook = "    policy: active_passive\n    application: web\n    stateful: db\n" +
+                                 two_sites + "    hooks: {fence: {http: " + url +
+                                 "}, promote: {http: " + url + "}}\n";
+        for (const std::string& yaml : {base + "alerts: {webhooks: " + target,
+                                        base + "alerts: {alertmanager: " + target, service(hook)}) {
+            const Loaded l(yaml, {{"token", "secret"}});
+            INFO(yaml, l.told());
+            CHECK(static_cast<bool>(l.model) == row.second);
+        }
+    }
+}
