@@ -72,6 +72,7 @@ PURE_BUT = {
 LIBRARIES = {
     "brotli": (["brotli/"], ["probes/", "tests/ *"]),
     "c-ares": (["ares.h"], ["probes/"]),
+    "cctz": (["cctz/"], ["config/load/"]),
     "CLI11": (["CLI/"], ["daemon/", "daemon/ctl/"]),
     "doctest": (["doctest/"], ["tests/ *"]),
     "fmt": (["fmt/"], ["daemon/ *", "daemon/ctl/ *"]),

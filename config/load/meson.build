@@ -10,5 +10,6 @@ config_load_lib = static_library('config_load',
   'source.cpp', 'clients/visit_log.cpp', 'clients/measured_networks.cpp', 'probe_demand.cpp', 'certificate_names.cpp',
   cpp_pch: '../pch/model.hpp',
   dependencies: [config_dep, dependency('yaml-cpp', include_type: 'system'), dependency('ldns', include_type: 'system'), dependency('libidn2', include_type: 'system'), dependency('openssl', include_type: 'system'),
-    dependency('libmaxminddb', include_type: 'system'), dependency('libpcre2-8', include_type: 'system')])
+    dependency('libmaxminddb', include_type: 'system'), dependency('libpcre2-8', include_type: 'system'),
+    cpp.find_library('cctz', has_headers: 'cctz/time_zone.h')])
 config_load_dep = declare_dependency(link_with: [config_load_lib, schema_lib], dependencies: config_dep)

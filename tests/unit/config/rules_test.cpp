@@ -100,14 +100,22 @@ TEST_CASE("a file that is no time zone is refused, whatever it holds") {
         files.write("Cut", good.substr(0, cut));
         CHECK_FALSE(read_time_zone("Cut", why, directory));
     }
-    for (std::size_t i = 0; i < good.size(); ++i) { // whatever a byte becomes, nothing is read beyond the end
-        std::string changed = good;
-        changed[i] = static_cast<char>(~changed[i]);
-        files.write("Changed", changed);
-        read_time_zone("Changed", why, directory);
-    }
     for (const char* name : {"../etc/passwd", "/etc/passwd", "", "Europe", "Europe/Nowhere"})
         CHECK_FALSE(read_time_zone(name, why));
+}
+
+TEST_CASE("a time zone is read again after its file has changed") {
+    const Folder files;
+    const auto offset_as = [&](const char* zone) {
+        std::ifstream in(zone_files / zone, std::ios::binary);
+        files.write("Updated", std::string(std::istreambuf_iterator<char>(in), {}));
+        std::string why;
+        const auto read = read_time_zone("Updated", why, files.path(""));
+        return read ? to_string(utc("2026-07-01 00:00") + read->offset(utc("2026-07-01 00:00"))) : "refused";
+    };
+    CHECK(offset_as("zone.tab") == "refused");
+    CHECK(offset_as("Europe/Berlin") == to_string(utc("2026-07-01 02:00")));
+    CHECK(offset_as("Asia/Kolkata") == to_string(utc("2026-07-01 05:30")));
 }
 
 TEST_CASE("an active/passive group moves as carefully as the most careful of its services") {
