@@ -11,12 +11,14 @@
 #include "daemon/files/remote_files.hpp"
 #include "daemon/first_configuration.hpp"
 
+#include <CLI/CLI.hpp>
+
 #include <array>
 #include <csignal>
-#include <cstdio>
 #include <exception>
 #include <iostream>
 #include <linux/capability.h>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <sys/resource.h>
@@ -31,17 +33,7 @@ using namespace fairway::daemon;
 
 enum Exit { stopped = 0, cannot_start = 1, bad_input = 2 };
 
-constexpr const char* usage = R"(Runs Fairway, the DNS-based global load balancer, in the foreground.
-Usage: fairwayd --config FILE [OPTIONS]
-
-Options:
-  -h,--help           Print this help message and exit.
-  --config FILE       The configuration file.
-  --check             Validate the configuration and exit.
-  --reload-on-change  Reload automatically when a configuration file changes.
-  --version           Print the version and exit.
-
-Signals:
+constexpr const char* signals_and_exit_codes = R"(Signals:
   SIGHUP           Reload the configuration.
   SIGUSR2          Start the installed version and hand over to it.
   SIGTERM, SIGINT  Stop.
@@ -49,41 +41,52 @@ Signals:
 Exit codes:
   0  Stopped by a signal, or the configuration is valid (--check).
   1  Cannot start, for example because a port is in use.
-  2  An argument or the configuration is invalid.
-)";
+  2  An argument or the configuration is invalid.)";
 
 struct Options {
     std::string config;
     bool check = false, version = false, help = false, reload_on_change = false;
-    std::string wrong; ///< what cannot be understood; empty if all can
 };
 
-std::string unknown(std::string_view argument) {
-    static constexpr std::array<std::string_view, 5> known{"--config", "--check", "--version", "--help",
-                                                           "--reload-on-change"};
+void add_options(CLI::App& app, Options& o) {
+    // CLI11's own flags for the help and the version would succeed beside an unknown option.
+    app.set_help_flag();
+    app.option_defaults()->take_last()->disable_flag_override();
+    app.add_flag("-h,--help", o.help, "Print this help message and exit.");
+    app.add_option("--config", o.config, "The configuration file.")->type_name("FILE");
+    app.add_flag("--check", o.check, "Validate the configuration and exit.");
+    app.add_flag("--reload-on-change", o.reload_on_change,
+                 "Reload automatically when a configuration file changes.");
+    app.add_flag("--version", o.version, "Print the version and exit.");
+    app.footer(signals_and_exit_codes);
+    app.get_formatter()->column_width(22);
+}
+
+std::string unknown_option(const CLI::App& app, const std::string& argument) {
+    std::vector<std::string> names;
+    for (const CLI::Option* option : app.get_options()) names.push_back(option->get_name());
+    const std::vector<std::string_view> known(names.begin(), names.end());
     return "there is no option " + load::with_nearest(argument.substr(0, argument.find('=')), known);
 }
 
-Options read_options(const std::vector<std::string_view>& arguments) {
-    constexpr std::string_view config = "--config";
-    Options o;
-    for (std::size_t i = 0; i < arguments.size(); ++i) {
-        const auto a = arguments[i];
-        if (a == config && i + 1 < arguments.size()) o.config = arguments[++i];
-        else if (a.starts_with("--config=")) o.config = a.substr(config.size() + 1);
-        else if (a == "--check") o.check = true;
-        else if (a == "--reload-on-change") o.reload_on_change = true;
-        else if (a == "--version") o.version = true;
-        else if (a == "--help" || a == "-h") o.help = true;
-        else if (o.wrong.empty()) o.wrong = a == config ? "--config needs a file" : unknown(a);
+/// Fills in `o`. Returns the exit status if the arguments leave nothing to start.
+std::optional<Exit> read_options(int argc, char** argv, Options& o) {
+    CLI::App app("Runs Fairway, the DNS-based global load balancer, in the foreground.", "fairwayd");
+    add_options(app, o);
+    const auto refuse = [&](const std::string& why) {
+        std::cerr << "fairwayd: " << why << "\n\n" << app.help();
+        return bad_input;
+    };
+    try {
+        app.parse(argc, argv);
+    } catch (const CLI::ParseError& e) {
+        return refuse(app.remaining().empty() ? e.what() : unknown_option(app, app.remaining().front()));
     }
-    if (o.wrong.empty() && o.config.empty() && !o.version && !o.help) o.wrong = "--config FILE is needed";
-    return o;
-}
-
-int refuse(const std::string& why) {
-    std::cerr << "fairwayd: " << why << "\n\n" << usage;
-    return bad_input;
+    if (o.version) std::cout << "fairwayd " << full_version << '\n';
+    else if (o.help) std::cout << app.help();
+    else if (o.config.empty()) return refuse("--config FILE is needed");
+    else return std::nullopt;
+    return stopped;
 }
 
 /// A program's file may give it the right to port 53 (setcap cap_net_bind_service=p, as in the image). It is
@@ -207,11 +210,9 @@ int main(int argc, char** argv) {
     std::signal(SIGPIPE, SIG_IGN);
     std::signal(SIGXFSZ, SIG_IGN); // a limit of file sizes is an error of the store's like a full disk
     give_back_large_blocks();
-    const Options o = read_options({argv + 1, argv + argc});
-    if (!o.wrong.empty()) return refuse(o.wrong);
-    if (o.version) return std::printf("fairwayd %s\n", full_version), stopped;
-    if (o.help) return std::fputs(usage, stdout), stopped;
     try {
+        Options o;
+        if (const std::optional<Exit> status = read_options(argc, argv, o)) return *status;
         return start(o, Program::of(argc, argv));
     } catch (const std::exception& e) {
         std::cerr << "fairwayd: " << e.what() << '\n';

@@ -70,6 +70,7 @@ daemon_lib = static_library('daemon', page_assets,
 daemon_dep = declare_dependency(link_with: daemon_lib,
   dependencies: [version_dep, remote_files_dep, controller_dep, probes_dep, dns_dep, threads_dep])
 
-fairwayd = executable('fairwayd', 'main.cpp', dependencies: daemon_dep, install: true, install_dir: get_option('sbindir'))
+fairwayd = executable('fairwayd', 'main.cpp', dependencies: [daemon_dep, dependency('CLI11', include_type: 'system')],
+  install: true, install_dir: get_option('sbindir'))
 
 subdir('ctl')

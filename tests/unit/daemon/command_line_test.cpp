@@ -92,7 +92,11 @@ TEST_CASE("fairwayd: what is unknown is named, with the nearest that is known") 
     const Ran r = fairwayd("--cofnig x");
     CHECK(r.exit == 2);
     CHECK(r.said.starts_with("fairwayd: there is no option `--cofnig` (did you mean `--config`?)\n"));
-    CHECK(fairwayd("--config").said.starts_with("fairwayd: --config needs a file\n"));
+    CHECK(fairwayd("--config").said.starts_with("fairwayd: --config: 1 required FILE missing\n"));
+    for (const char* wrong :
+         {"--config", "--config=", "--check", "--version x", "--help --x", "--version=no"})
+        CHECK_MESSAGE(fairwayd(wrong).exit == 2, wrong);
+    CHECK(fairwayd("--check --config /missing --check --config=" + File(good).path).exit == 0);
     CHECK(fairwayd("").said.starts_with("fairwayd: --config FILE is needed\n"));
     CHECK(fairwayd("--version").exit == 0);
 }
