@@ -4,14 +4,6 @@ subdir('async')
 push_lib = static_library('push', 'push.cpp', dependencies: [async_dep, policies_dep])
 push_dep = declare_dependency(link_with: push_lib, dependencies: [async_dep, policies_dep])
 
-# llhttp from Debian 13 and Ubuntu 24.04 on; http_parser, which nobody maintains any more, before.
-http1_parser = dependency('libllhttp', required: false, include_type: 'system')
-if http1_parser.found()
-  http1_parser = declare_dependency(dependencies: http1_parser, compile_args: '-DHAVE_LLHTTP')
-else
-  http1_parser = meson.get_compiler('cpp').find_library('http_parser', has_headers: 'http_parser.h')
-endif
-
 user_agent_lib = static_library('user_agent', 'glue/user_agent.cpp', include_directories: root,
   cpp_args: '-DFAIRWAY_VERSION="@0@"'.format(meson.project_version()))
 
@@ -91,7 +83,6 @@ probes_lib = static_library('probes',
     dependency('libbson-1.0', include_type: 'system'),
     dependency('libcares', include_type: 'system'),
     dependency('ldns', include_type: 'system'),
-    http1_parser,
     dependency('libpcre2-8', include_type: 'system'),
     dependency('libpq', include_type: 'system'),
     dependency('openssl', include_type: 'system'),

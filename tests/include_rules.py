@@ -76,7 +76,6 @@ LIBRARIES = {
     "CLI11": (["CLI/"], ["daemon/", "daemon/ctl/"]),
     "doctest": (["doctest/"], ["tests/ *"]),
     "fmt": (["fmt/"], ["daemon/ *", "daemon/ctl/ *"]),
-    "http-parser": (["http_parser.h", "llhttp.h"], ["probes/"]),
     "ldns": (["ldns/"], ["config/load/", "probes/", "daemon/json/", "daemon/ctl/", "tests/ *"]),
     "libbson": (["bson/"], ["probes/"]),
     "libidn2": (["idn2.h"], ["config/load/"]),

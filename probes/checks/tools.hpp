@@ -14,8 +14,6 @@
 #include "probes/glue/resolver.hpp"
 #include "probes/glue/stream.hpp"
 
-#include <set>
-
 namespace fairway::probes {
 
 /// Programs (exec) at once in one thread: more would be felt by the machine that answers DNS.
@@ -40,31 +38,17 @@ struct Tools {
         tls.forget();
         curl.reload();
         plain_http.forget();
-        bent.clear();
     }
 
     /// As curl.hpp says, by whom it costs the least.
     Task<HttpAnswer> ask(HttpRequest request, Reason& silence) {
-        const bool plain = PlainHttp::speaks(request) && !bent.contains(request.address);
-        return plain ? ask_plainly(std::move(request), silence) : curl.perform(std::move(request), silence);
-    }
-
-    /// What an answer may be like has one judge, with TLS and without: where the strict parser of plain_http
-    /// cannot read one, curl has the last word, and is asked first from then on.
-    Task<HttpAnswer> ask_plainly(HttpRequest request, Reason& silence) {
-        Task<HttpAnswer> asking = plain_http.perform(request, silence);
-        HttpAnswer answer = co_await asking;
-        if (answer.reason != Reason::bad_response) co_return answer;
-        bent.insert(request.address);
-        Task<HttpAnswer> again = curl.perform(std::move(request), silence);
-        HttpAnswer judged = co_await again;
-        co_return judged;
+        if (PlainHttp::speaks(request)) return plain_http.perform(std::move(request), silence);
+        return curl.perform(std::move(request), silence);
     }
 
     Loop& loop;
     Curl curl;
     PlainHttp plain_http;
-    std::set<SocketAddress> bent; ///< servers whose answers plain_http could not read
     TlsClient tls;
     Ping ping;
     Resolver resolver;

@@ -1,7 +1,7 @@
 #include "probes/glue/curl.hpp"
 
-#include "config/text.hpp"
 #include "probes/async/wait.hpp"
+#include "probes/glue/http_response.hpp"
 #include "probes/glue/stream.hpp"
 #include "probes/glue/user_agent.hpp"
 
@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cerrno>
 #include <cstring>
 #include <mutex>
@@ -22,9 +21,6 @@
 namespace fairway::probes {
 
 namespace {
-
-/// A hundred times what servers send.
-constexpr std::size_t header_limit = 64 * 1024;
 
 /// Seconds until a changed CA file counts. curl's own is a day; parsing the system's takes some ms.
 constexpr long ca_file_believed = 300;
@@ -253,20 +249,11 @@ void Transfer::set_up_method() {
 
 /// "Name: value\r\n", if it is one of those wanted.
 void Transfer::keep(std::string_view header) {
-    const std::size_t colon = header.find(':');
-    if (header.starts_with("HTTP/")) answer.encoding.clear(), answer.location.clear(); // an answer 1xx came before
-    if (colon == header.npos) return;
-    const std::string name = lower_case(header.substr(0, colon));
-    const bool encoding = name == "content-encoding";
-    const bool wanted = std::find(request.keep.begin(), request.keep.end(), name) != request.keep.end();
-    const bool location = name == "location" && answer.location.empty();
-    if (!encoding && !wanted && !location) return;
-    std::string_view value = header.substr(colon + 1);
-    while (!value.empty() && std::isspace(static_cast<unsigned char>(value.front()))) value.remove_prefix(1);
-    while (!value.empty() && std::isspace(static_cast<unsigned char>(value.back()))) value.remove_suffix(1);
-    if (encoding) answer.encoding = value;
-    if (location) answer.location = value;
-    if (wanted) answer.kept[name] = value;
+    if (!header.starts_with("HTTP/")) return keep_header(header, request, answer);
+    // The headers so far belong to an interim response.
+    answer.encoding.clear();
+    answer.location.clear();
+    answer.kept.clear();
 }
 
 void Transfer::set_up_tls() {

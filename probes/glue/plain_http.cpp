@@ -60,46 +60,46 @@ std::string text_of(const HttpRequest& r) {
 
 HttpAnswer no_response(Reason reason, std::string detail) { return {reason, std::move(detail)}; }
 
-void fail(HttpResponseReader& a, int error) {
-    a.broken(reason_of_errno(error, a.request.address), std::strerror(error));
-}
-
-/// Returns whether more is expected. The buffer is not part of a coroutine, so a waiting probe has none.
-bool receive_piece(int fd, HttpResponseReader& a) {
+/// Returns the errno of a failure, or 0. The buffer is not part of a coroutine, so a waiting probe has none.
+int receive_piece(int fd, HttpResponseReader& reader) {
     std::array<char, piece> buffer;
     const ssize_t n = recv(fd, buffer.data(), buffer.size(), 0);
-    if (n >= 0) return a.take(buffer.data(), static_cast<std::size_t>(n));
-    if (errno == EAGAIN || errno == EINTR) return true;
-    fail(a, errno);
-    return false;
+    if (n < 0) return errno == EAGAIN || errno == EINTR ? 0 : errno;
+    reader.take({buffer.data(), static_cast<std::size_t>(n)});
+    return 0;
 }
 
-Task<void> exchange(Loop& loop, int fd, HttpResponseReader& a) {
-    const std::string text = text_of(a.request);
-    for (std::size_t done = 0; done < text.size();) {
+Task<void> exchange(Loop& loop, int fd, const HttpRequest& request, HttpResponseReader& reader) {
+    const std::string text = text_of(request);
+    int error = 0;
+    for (std::size_t done = 0; error == 0 && done < text.size();) {
         const ssize_t n = send(fd, text.data() + done, text.size() - done, MSG_NOSIGNAL);
         if (n >= 0) done += static_cast<std::size_t>(n);
         else if (errno == EAGAIN) co_await Ready(loop, fd, Loop::writable);
-        else if (errno != EINTR) co_return fail(a, errno);
+        else if (errno != EINTR) error = errno;
     }
-    for (bool more = true; more; more = receive_piece(fd, a)) co_await Ready(loop, fd, Loop::readable);
+    while (error == 0 && reader.expects_more()) {
+        co_await Ready(loop, fd, Loop::readable);
+        error = receive_piece(fd, reader);
+    }
+    if (error != 0) reader.fail(reason_of_errno(error, request.address), std::strerror(error));
 }
 
 } // namespace
 
 bool PlainHttp::speaks(const HttpRequest& r) { return r.url.starts_with("http://") && !r.http2; }
 
-Task<HttpAnswer> PlainHttp::perform(const HttpRequest& request, Reason& silence) {
+Task<HttpAnswer> PlainHttp::perform(HttpRequest request, Reason& silence) {
     if (std::ranges::any_of(request.url, [](unsigned char c) { return c <= ' ' || c == 127; }))
         co_return no_response(Reason::internal, "a space or a control character in the path");
     if (request.reuse && request.fresh) take(request.address); // the new connection replaces it
     if (Descriptor kept = request.reuse && !request.fresh ? take(request.address) : Descriptor()) {
         silence = Reason::timeout_first_byte;
         HttpResponseReader again(request, silence);
-        Task<void> asking = exchange(loop_, kept.fd(), again);
+        Task<void> asking = exchange(loop_, kept.fd(), request, again);
         co_await asking;
-        if (again.lasting) keep(request.address, std::move(kept));
-        if (again.spoke) co_return std::move(again.answer); // else it had been given up meanwhile
+        if (again.is_reusable()) keep(request.address, std::move(kept));
+        if (again.has_received()) co_return std::move(again.answer()); // else it had been given up meanwhile
     }
     silence = Reason::timeout_connect;
     Route route = request.route;
@@ -109,10 +109,10 @@ Task<HttpAnswer> PlainHttp::perform(const HttpRequest& request, Reason& silence)
     if (!c.stands()) co_return no_response(c.reason(request.address), c.text());
     silence = Reason::timeout_first_byte;
     HttpResponseReader answering(request, silence);
-    Task<void> asking = exchange(loop_, c.socket.fd(), answering);
+    Task<void> asking = exchange(loop_, c.socket.fd(), request, answering);
     co_await asking;
-    if (request.reuse && answering.lasting) keep(request.address, std::move(c.socket));
-    co_return std::move(answering.answer);
+    if (request.reuse && answering.is_reusable()) keep(request.address, std::move(c.socket));
+    co_return std::move(answering.answer());
 }
 
 void PlainHttp::forget() {

@@ -16,12 +16,14 @@ probes::HttpAnswer http_response(const Segments& input, const char* method) {
     request.judge = [](int status) { return status == 200 ? Reason::ok : Reason::wrong_status; };
     Reason silence = Reason::timeout_first_byte;
     probes::HttpResponseReader reader(request, silence);
-    const auto take = [&](std::string_view segment) { return reader.take(segment.data(), segment.size()); };
-    if (std::ranges::all_of(input, take)) require(!take(""), "the end of the connection ends the response");
-    const probes::HttpAnswer& answer = reader.answer;
+    for (const std::string_view segment : input) reader.take(segment);
+    const bool drained = reader.is_reusable();
+    reader.take("");
+    require(!reader.expects_more(), "the end of the connection ends the response");
+    const probes::HttpAnswer& answer = reader.answer();
     require(answer.body.size() <= body_limit, "the body is within the limit");
     require(answer.reason != Reason::ok || answer.status != 0, "a successful response has a status");
-    require(!reader.lasting || (reader.whole && !answer.cut), "only a drained connection is reused");
+    require(!drained || (answer.reason == Reason::ok && !answer.cut), "only a drained connection is reused");
     return answer;
 }
 
@@ -33,8 +35,9 @@ std::size_t check_http(std::string_view input) {
     http_response(segments(input, 1), "HEAD");
     require(probes::decode(whole.body, whole.encoding, body_limit).body.size() <= body_limit,
             "the decompressed body is within the limit");
-    // The library validates header values less strictly within a segment than at its start.
-    if (whole.reason != Reason::ok || split.reason != Reason::ok) return 0;
+    require((whole.reason == Reason::ok) == (split.reason == Reason::ok),
+            "segmentation does not change the verdict");
+    if (whole.reason != Reason::ok) return 0;
     require(whole.status == split.status && whole.body == split.body && whole.cut == split.cut,
             "segmentation does not change the status or the body");
     require(whole.location == split.location && whole.encoding == split.encoding && whole.kept == split.kept,

@@ -21,7 +21,7 @@ endforeach
 
 test('fuzz', executable('fuzz_test', 'fuzz_test.cpp', 'tcp_stream.cpp', 'zone_text.cpp', harnesses, '../../daemon/alerts/delivery.cpp',
   cpp_args: '-DFUZZ_CORPUS="' + meson.current_source_dir() / 'corpus' + '"',
-  dependencies: [unit_dep, config_load_dep, dns_oracle_dep, controller_dep, probes_dep, http1_parser]),
+  dependencies: [unit_dep, config_load_dep, dns_oracle_dep, controller_dep, probes_dep]),
   suite: 'unit', protocol: 'exitcode', timeout: 600)
 
 if cpp.get_id() == 'clang'
@@ -44,7 +44,7 @@ if cpp.get_id() == 'clang'
     endforeach
     fuzzers += executable(name + '_fuzz', 'parser_fuzz.cpp', name + '_input.cpp', paths,
       cpp_args: ['-fsanitize=fuzzer', '-DFUZZ_HARNESS=check_' + name], link_args: fuzzer_link_args, build_by_default: false,
-      dependencies: [json_dep, http1_parser, dependency('libbson-1.0', include_type: 'system'), dependency('libbrotlidec'),
+      dependencies: [json_dep, dependency('libbson-1.0', include_type: 'system'), dependency('libbrotlidec'),
         dependency('libcrypto'), dependency('zlib')])
   endforeach
   alias_target('fuzz', fuzzers)

@@ -60,6 +60,17 @@ TEST_CASE("a text is found in a compressed body") {
     CHECK_SEEN(seen("gzip", compressed("I am dead", gzip)), fail, body_mismatch);
 }
 
+TEST_CASE("a text is found in a body with a compressing transfer coding") {
+    HttpCheck check;
+    check.body = "alive";
+    const auto serve = [](Peer& p) {
+        p.read_until("\r\n\r\n");
+        p.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip\r\n\r\n" + compressed("I am alive", gzip));
+        p.finish();
+    };
+    CHECK_SEEN(against(check, serve), pass, ok);
+}
+
 TEST_CASE("a body that cannot be decoded is looked at as it came, and the message names its encoding") {
     CHECK_SEEN(seen("utf-8", "I am alive"), pass, ok); // a header that means nothing
     const Observation zstd = seen("zstd", "\x28\xb5\x2f\xfd");

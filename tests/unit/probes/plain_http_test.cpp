@@ -56,7 +56,7 @@ TEST_CASE("http: the request says what is usual, and what the check says instead
 
 TEST_CASE("http: who goes on saying 100 Continue is not listened to for as long as he likes") {
     std::string often;
-    for (int i = 0; i < 1000; ++i) often += "HTTP/1.1 100 Continue\r\n\r\n";
+    for (int i = 0; i < 3000; ++i) often += "HTTP/1.1 100 Continue\r\n\r\n";
     CHECK_SEEN(against(HttpCheck{}, answers(often)), fail, oversize_body);
     const std::string twice = often.substr(0, 50) + "HTTP/1.1 204 No Content\r\n\r\n";
     CHECK_SEEN(against(HttpCheck{}, answers(twice)), pass, ok);
@@ -140,33 +140,64 @@ TEST_CASE("http: a kept connection given up as we ask is no failure: a new one i
 
 TEST_CASE("http and https take the same answers, and refuse the same") {
     const std::string ok = "HTTP/1.1 200 OK\r\n", body = "Content-Length: 5\r\n\r\nalive",
-                      chunks = "5\r\nalive\r\n0\r\n\r\n";
+                      chunks = "5\r\nalive\r\n0\r\n\r\n", chunked = ok + "Transfer-Encoding: chunked\r\n\r\n";
+    std::string interim;
+    for (int i = 0; i < 200; ++i) interim += "HTTP/1.1 102 Processing\r\n\r\n";
     struct Row {
         std::string what, answer;
         bool taken;
+        std::string text = "alive";
     };
     const std::vector<Row> rows{
+        {"a length", ok + body, true},
+        {"chunks", chunked + chunks, true},
+        {"no reason phrase", "HTTP/1.1 200\r\n" + body, true},
+        {"many interim responses", interim + ok + body, true},
+        {"an interim response with a length",
+         "HTTP/1.1 100 Continue\r\nContent-Length: x\r\n\r\n" + ok + body, true},
+        {"the protocol in lower case", "http/1.1 200 OK\r\n" + body, true},
         {"a length and chunks", ok + "Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks,
          true},
         {"chunks and a length", ok + "Transfer-Encoding: chunked\r\nContent-Length: 5\r\n\r\n" + chunks,
          true},
         {"the same length twice", ok + "Content-Length: 5\r\n" + body, true},
+        {"a list of lengths", ok + "Content-Length: 5, 5\r\n\r\nalive", true},
+        {"a length that overflows", ok + "Content-Length: 99999999999999999999\r\n\r\nalive", true},
         {"a control character in a cookie", ok + "Set-Cookie: id=a\x01z; path=/\r\n" + body, true},
         {"a blank before the colon", ok + "Server : old\r\n" + body, true},
+        {"a header name that is no token", ok + "X-(ä) b: c\r\n" + body, true},
+        {"a folded header", ok + "Server: a\r\n\tb\r\n" + body, true},
         {"line ends without CR", "HTTP/1.1 200 OK\nContent-Length: 5\n\nalive", true},
+        {"chunks without CR", chunked + "5\nalive\n0\n\n", true},
+        {"text after the size of a chunk", chunked + "005 \x01 x\r\nalive\r\n0;a=b\r\nT: 1\r\n\r\n", true},
+        {"chunks in HTTP/1.0",
+         "HTTP/1.0 200 OK\r\ntransfer-encoding:CHUNKED\r\n\r\n2\r\nal\r\n3\r\nive\r\n0\r\n\r\n", true},
+        {"the transfer coding identity", ok + "Transfer-Encoding: identity\r\n\r\nalive", true},
         {"no length, and no goodbye", "HTTP/1.0 200 OK\r\n\r\nalive", true},
+        {"only a status line", ok, true, ""},
+        {"no empty line after the headers", ok + "Server: a\r\n", true, ""},
+        {"headers that end before their body", ok + "Content-Length: 5\r\n", false, ""},
+        {"half a status line", "HTTP/1.1 200", false, ""},
+        {"an unknown version", "HTTP/4.0 200 OK\r\n" + body, false},
+        {"a status of two digits", "HTTP/1.1 20 OK\r\n" + body, false},
+        {"a header without a colon", ok + "Server\r\n" + body, false},
+        {"a negative length", ok + "Content-Length: -5\r\n\r\nalive", false},
+        {"a length that is no number", ok + "Content-Length: five\r\n\r\nalive", false},
         {"less than its length", ok + "Content-Length: 50\r\n\r\nalive", false},
-        {"chunks without their end", ok + "Transfer-Encoding: chunked\r\n\r\n5\r\nalive\r\n", false},
+        {"chunks without their end", chunked + "5\r\nalive\r\n", false},
+        {"chunks without the last empty line", chunked + "5\r\nalive\r\n0\r\n", false},
+        {"a chunk that is longer than its size", chunked + "5\r\nalive!\r\n0\r\n\r\n", false},
+        {"a blank before the size of a chunk", chunked + " " + chunks, false},
         {"another protocol", "220 mail.test ESMTP\r\n", false},
         {"a header line of 300 KB", ok + "X: " + std::string(300'000, 'a') + "\r\n" + body, false},
     };
     const Authority authority;
     const Certificate certificate = authority.issue("shop.test", 86400 * 90);
-    HttpCheck plain = wants("alive"), secure = plain;
-    secure.tls = true;
-    secure.tls_settings.ca_file = authority.file();
     for (const Row& row : rows) {
         CAPTURE(row.what);
+        HttpCheck plain = wants(row.text), secure = plain;
+        secure.tls = true;
+        secure.tls_settings.ca_file = authority.file();
         const auto serve = [&](bool tls) {
             return [&, tls](Peer& p) {
                 if (tls && !p.start_tls(certificate)) return;
@@ -180,8 +211,42 @@ TEST_CASE("http and https take the same answers, and refuse the same") {
         CAPTURE(by_https.detail);
         CHECK((by_http.outcome == Outcome::pass) == row.taken);
         CHECK(by_https.outcome == by_http.outcome);
+        CHECK(to_string(by_https.reason) == to_string(by_http.reason));
         if (!row.taken) CHECK(by_http.outcome == Outcome::fail); // never a fault of ours
     }
+}
+
+TEST_CASE("http: a malformed response passes if its meaning is clear, although some versions of libcurl "
+          "refuse it") {
+    const std::string ok = "HTTP/1.1 200 OK\r\n", body = "Content-Length: 5\r\n\r\nalive";
+    for (const std::string& response :
+         {"\r\n" + ok + body, "HTTP/1.1  200 OK\r\n" + body, "HTTP/1.1\t200 OK\r\n" + body,
+          "HTTP/1.1 200OK\r\n" + body, "HTTP/1.2 200 OK\r\n" + body, "HTTP/2 200\r\n" + body,
+          "HTTP/2.0 200 OK\r\n" + body, "HTTP/ 1.1 200 OK\r\n" + body, ok + " Server: a\r\n" + body,
+          ok + "Server: a\r\r\n" + body, ok + "Content-Length: 50\r\n" + body,
+          ok + "Content-Length: +5\r\n\r\nalive", ok + "Content-Length:\r\n 5\r\n\r\nalive",
+          ok + "Content-Length: 5 bytes\r\n\r\nalive", std::string("HTTP/1.1 200 OK") + '\0' + "\r\n" + body,
+          ok + "Transfer-Encoding: none\r\n\r\nalive"}) {
+        CAPTURE(response);
+        CHECK_SEEN(against(wants("alive"), answers(response)), pass, ok);
+    }
+    // libcurl assumes the status 200 if it cannot read one.
+    CHECK_SEEN(against(HttpCheck{}, answers("http/1.1 503 Busy\r\n" + body)), fail, wrong_status);
+    CHECK_SEEN(against(HttpCheck{}, answers("HTTP/\r\n" + body)), fail, bad_response);
+}
+
+TEST_CASE("http: a malformed response costs no second request, and its connection is reused") {
+    HttpCheck check;
+    check.reuse = true;
+    const FaultServer server([](Peer& p) {
+        for (int i = 0; i < 3; ++i) {
+            p.read_until("\r\n\r\n");
+            p.write("HTTP/1.0 200 OK\nConnection: Keep-Alive\nContent-Length: 0\nContent-Length: 0\n\n");
+        }
+    });
+    for (const Observation& seen : looks(check_of(check), at_loopback(server.port()), 3))
+        CHECK_SEEN(seen, pass, ok);
+    CHECK(server.accepted() == 1);
 }
 
 TEST_CASE("http and https give the same verdict on generated responses") {
