@@ -54,6 +54,7 @@ def _build(built: pathlib.Path | None, targets: tuple[str, ...]) -> Release:
 
         make_once(source, "bash", "-o", "pipefail", "-c", 'git -C "$0" archive "$1" | tar -x -m -C "$2"', ROOT, PREVIOUS, source)
         if not built:
+            run(source / "packaging" / "install-packages", "build")  # it may need a library that this version does not
             make_once(build, "meson", "setup", build, source, *options)
             run("ninja", "-C", build, f"-j{len(os.sched_getaffinity(0))}", *targets)
     return Release((built or build).resolve(), source / "packaging" / "runbooks")
