@@ -304,7 +304,12 @@ void Engine::State::restore(const Restored& restored, Now now) {
     const WallTime alive = restored.alive.value_or(now.wall);
     std::unordered_set<const MemberRecord*> in_use;
     for (MemberState& m : members) {
-        const auto it = known.find(m.spec.key());
+        auto it = known.find(m.spec.key());
+        if (it == known.end()) { // Format 0 has no tier in its keys, and only the configuration knows it.
+            ProbeSpec before = m.spec;
+            before.stateful = false;
+            it = known.find(before.key());
+        }
         m.presumed_alive = it == known.end() || !it->second->decided || it->second->up;
         if (it == known.end()) { // the check is another one than before: the database is not
             m.health.address_proved = proved.contains(place_in(m.spec.key()));
