@@ -2,14 +2,13 @@
 
 namespace fairway::dns {
 
-ClientTablePtr ClientTables::share(ClassTable table, RoundTrips round_trips) {
+ClientTablePtr ClientTables::share(ClassTable table, RoundTrips round_trips, const SubnetGuard& guard) {
     const std::uint64_t hash = table.hash();
     const auto [first, last] = known_.equal_range(hash);
     for (auto i = first; i != last; ++i)
-        if (auto one = i->second.lock(); one && one->round_trips() == round_trips && one->table() == table)
-            return one;
+        if (auto one = i->second.lock(); one && one->has(table, round_trips, guard)) return one;
     if (known_.size() >= forget_at_) forget_unused();
-    const auto one = std::make_shared<ClientTable>(std::move(table), round_trips);
+    const auto one = std::make_shared<ClientTable>(std::move(table), round_trips, guard);
     known_.emplace(hash, one);
     narrow_.emplace_back(one);
     return one;

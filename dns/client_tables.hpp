@@ -16,8 +16,11 @@ namespace fairway::dns {
 
 class ClientTable {
   public:
-    ClientTable(ClassTable table, RoundTrips round_trips)
-        : numbers_(table.values().data()), round_trips_(round_trips), table_(std::move(table)) {}
+    ClientTable(ClassTable table, RoundTrips round_trips, SubnetGuard guard = {})
+        : numbers_(table.values().data()),
+          round_trips_(round_trips),
+          guard_(std::move(guard)),
+          table_(std::move(table)) {}
 
     RoundTrips round_trips() const noexcept { return round_trips_; }
     /// Whether clients of this class count as their resolver.
@@ -27,6 +30,10 @@ class ClientTable {
 
     std::size_t of_class(ClientClassIndex k) const noexcept { return numbers_[k]; }
     const ClassTable& table() const { return table_; }
+    const SubnetGuard& guard() const noexcept { return guard_; }
+    bool has(const ClassTable& table, RoundTrips round_trips, const SubnetGuard& guard) const {
+        return round_trips_ == round_trips && table_ == table && guard_ == guard;
+    }
     /// The networks, merged where they get the same answer, which gives the widest scopes. Null until
     /// ClientTables::widen() has made it; the classes give the same answers meanwhile.
     const NetworkTable* by_answer() const noexcept { return by_answer_.load(std::memory_order_acquire); }
@@ -36,6 +43,7 @@ class ClientTable {
     std::atomic<const NetworkTable*> by_answer_{nullptr};
     const std::uint16_t* numbers_;
     RoundTrips round_trips_;
+    SubnetGuard guard_;
     ClassTable table_;
     std::unique_ptr<const NetworkTable> owned_;
 };
@@ -47,7 +55,7 @@ class ClientTables {
     /// Tables by answer take at most about this much memory. Further ones keep the scopes of the classes.
     static constexpr std::size_t most_bytes = std::size_t{256} << 20;
 
-    ClientTablePtr share(ClassTable table, RoundTrips round_trips);
+    ClientTablePtr share(ClassTable table, RoundTrips round_trips, const SubnetGuard& guard = {});
     std::size_t known() const { return known_.size(); } ///< some of them perhaps no longer used
 
     /// Makes ClientTable::by_answer() for at most `count` tables that lack it.

@@ -8,6 +8,8 @@ namespace {
 
 constexpr std::array<std::uint8_t, 12> signature{0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d,
                                                  0x0a, 0x51, 0x55, 0x49, 0x54, 0x0a};
+/// A proxy with one socket for both families reports an IPv4 client in ::ffff:0:0/96.
+constexpr std::array<std::uint8_t, 12> mapped_v4{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 constexpr std::size_t before_addresses = 16;
 constexpr std::size_t longest = 4096; ///< with what else a proxy may tell of the connection
 enum Command : std::uint8_t { local = 0x20, proxied = 0x21 };
@@ -30,9 +32,12 @@ Introduction::Introduction(Bytes begin) noexcept {
     if (is_wrong || begin.size() < before_addresses + length) return;
     size = before_addresses + length;
     if (!has_address) return;
+    Bytes address = begin.subspan(before_addresses, octets);
+    if (v6 && std::ranges::equal(address.first(mapped_v4.size()), mapped_v4))
+        address = address.subspan(mapped_v4.size());
     client.emplace();
-    client->family = v6 ? Family::v6 : Family::v4;
-    std::copy_n(begin.begin() + before_addresses, octets, client->bytes.begin());
+    client->family = address.size() == 16 ? Family::v6 : Family::v4;
+    std::ranges::copy(address, client->bytes.begin());
 }
 
 } // namespace fairway::dns

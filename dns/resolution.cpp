@@ -28,11 +28,25 @@ Choosing choose_unlocated(const ClientTable& table, const Whereabouts& at, const
     return {table.of_class(resolver), scope, resolver == 0 ? Location::unlocated : Location::located};
 }
 
+// For a subnet that has selected an address with `networks`. The scope separates private subnets from public
+// ones, because a list may have both (see is_unroutable()).
+[[gnu::noinline]] static Choosing guard_subnet(Choosing chosen, const SubnetGuard& guard,
+                                               const Whereabouts& at, const Snapshot& snapshot) noexcept {
+    if (is_unroutable(at.resolver)) return chosen;
+    chosen.scope = std::max(chosen.scope, 16u);
+    if (!is_unroutable(at.address)) return chosen;
+    const ClientClassIndex source = snapshot.clients->networks.find(at.resolver).client_class;
+    chosen.choice = guard.pools[guard.by_source[source]][chosen.choice];
+    return chosen;
+}
+
 // The answer depends on the bits that tell the class, and on those that tell which network sticks.
 Choosing choose_of_pool(const ServiceAnswers& answers, const Whereabouts& at, const Snapshot& snapshot,
                         Random& random) noexcept {
     Choosing chosen =
         answers.has_classes() ? choose_by_place(answers.classes(), at, snapshot) : Choosing{0, 0};
+    if (at.told && answers.has_classes() && answers.classes().guard().guards(chosen.choice)) [[unlikely]]
+        chosen = guard_subnet(chosen, answers.classes().guard(), at, snapshot);
     const auto& pool = answers.pool(chosen.choice);
     if (pool.how == ServiceAnswers::PoolAt::How::stick && at.told)
         chosen.scope = std::max(chosen.scope, sticky_bits(at.address.family));

@@ -151,7 +151,7 @@ struct ServiceAnswers::Compiled {
     }
 
     void share(const AnswerPlan& plan, ClassTable table, ClientTables& tables) {
-        classes = tables.share(std::move(table), plan.round_trips);
+        classes = tables.share(std::move(table), plan.round_trips, plan.guard);
         head.classes_ = classes.get();
     }
 

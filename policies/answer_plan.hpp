@@ -66,6 +66,17 @@ enum class RoundTrips : std::uint8_t {
     ignored, ///< the subnet counts as its resolver
 };
 
+/// Anybody can name a private client subnet. If the query comes from a public address, it gets the addresses
+/// with `networks` only of those endpoints whose `networks` have that source. The site stays the same.
+struct SubnetGuard {
+    ClassTable by_source; ///< a row of `pools` for each class of sources; empty: nothing is guarded
+    std::vector<std::vector<std::uint16_t>> pools; ///< what replaces each pool of AnswerPlan::by_client
+
+    /// Whether the pool has an address with `networks`. Row 0 is for the sources that are in none.
+    bool guards(std::size_t pool) const noexcept { return !pools.empty() && pools[0][pool] != pool; }
+    bool operator==(const SubnetGuard&) const = default;
+};
+
 struct AnswerPlan {
     enum class Kind : std::uint8_t {
         servfail,  ///< the operator chose it (L8), or everything is excluded by force (L19)
@@ -83,6 +94,7 @@ struct AnswerPlan {
     ClassTable by_client;      ///< index into `choices`, or `pools`
     std::vector<Pool> pools{}; ///< pooled: at least one, each with a member; weights are theirs
     RoundTrips round_trips = RoundTrips::decide; ///< set by served_plan()
+    SubnetGuard guard{};                         ///< likewise
     bool operator==(const AnswerPlan&) const = default;
 };
 

@@ -226,7 +226,8 @@ constexpr Key services_keys[] = {
      "rotation."},
     {"services.*.endpoints.*.addresses.[].networks", list, "all clients",
      "Only clients in these networks get this address, and they get it instead of the endpoint's other "
-     "addresses."},
+     "addresses. A private client subnet counts only in a query from a private address, or from one of the "
+     "endpoint's `networks`."},
     {"services.*.endpoints.*.addresses.[].networks.[]", prefix, "", "A client network."},
     Key{"services.*.endpoints.*.addresses.[].weight", count, "1",
         "With `select: weighted`: the relative weight of this address. With 0, it is returned only while no "

@@ -42,6 +42,20 @@ std::vector<IpAddress> seen_from(const Lists& lists, const std::vector<IpAddress
     return seen;
 }
 
+/// Without the addresses with `networks` of every endpoint that has none of the source's lists.
+std::vector<IpAddress> open_to(const Lists& source, std::vector<IpAddress> addresses,
+                               const Service& service) {
+    const auto has_source = [&](const auto& entry) {
+        return std::ranges::binary_search(source, entry.second);
+    };
+    std::erase_if(addresses, [&](const IpAddress& a) {
+        const auto owner = std::ranges::find_if(service.endpoints,
+                                                [&](const Endpoint& e) { return e.only_for.contains(a); });
+        return owner != service.endpoints.end() && std::ranges::none_of(owner->only_for, has_source);
+    });
+    return addresses;
+}
+
 /// The ways to answer that a plan has; `by_client` is an index into them.
 std::vector<Pool> pools_of(const AnswerPlan& plan) {
     if (plan.kind == AnswerPlan::Kind::pooled) return plan.pools;
@@ -67,25 +81,47 @@ class Seen {
     std::uint16_t add(std::uint16_t number, const Pool& pool, const Lists& lists) {
         const auto [it, fresh] =
             pools_.try_emplace({number, lists}, static_cast<std::uint16_t>(out_.pools.size()));
-        if (fresh) out_.pools.push_back(with_choices(pool, lists));
+        if (fresh) {
+            out_.pools.push_back(with_choices(pool, lists, nullptr));
+            origins_.emplace_back(&pool, lists);
+        }
         return it->second;
     }
 
-    AnswerPlan take(ClassTable by_client) {
+    /// Returns the row of SubnetGuard for sources in these lists. All pools have been added.
+    std::uint16_t add_source(const Lists& source) {
+        const auto [it, fresh] = rows_.try_emplace(source, static_cast<std::uint16_t>(rows_.size()));
+        if (!fresh) return it->second;
+        std::vector<std::uint16_t>& row = out_.guard.pools.emplace_back();
+        for (const auto& [pool, lists] : origins_) {
+            Pool open = with_choices(*pool, lists, &source);
+            const bool is_same = open == out_.pools[row.size()];
+            row.push_back(is_same ? static_cast<std::uint16_t>(row.size()) : number_of(std::move(open)));
+        }
+        return it->second;
+    }
+
+    AnswerPlan take(ClassTable by_client, ClassTable by_source) {
+        out_.guard.by_source = std::move(by_source);
         out_.by_client = std::move(by_client);
         return std::move(out_);
     }
 
   private:
-    Pool with_choices(Pool pool, const Lists& lists) {
+    std::uint16_t number_of(Pool pool) {
+        const auto index = std::ranges::find(out_.pools, pool) - out_.pools.begin();
+        if (index == std::ssize(out_.pools)) out_.pools.push_back(std::move(pool));
+        return static_cast<std::uint16_t>(index);
+    }
+
+    Pool with_choices(Pool pool, const Lists& lists, const Lists* source) {
         for (Pool::Member& m : pool.members) {
-            const auto [it, fresh] =
-                choices_.try_emplace({m.choice, lists}, static_cast<std::uint16_t>(out_.choices.size()));
-            if (fresh) {
-                Choice choice = plan_.choices[m.choice];
-                choice.addresses = seen_from(lists, choice.addresses, service_);
-                out_.choices.push_back(std::move(choice));
-            }
+            Choice choice = plan_.choices[m.choice];
+            if (source) choice.addresses = open_to(*source, std::move(choice.addresses), service_);
+            choice.addresses = seen_from(lists, choice.addresses, service_);
+            const auto [it, fresh] = choices_.try_emplace({m.choice, choice.addresses},
+                                                          static_cast<std::uint16_t>(out_.choices.size()));
+            if (fresh) out_.choices.push_back(std::move(choice));
             m.choice = it->second;
         }
         return pool;
@@ -94,7 +130,10 @@ class Seen {
     const AnswerPlan& plan_;
     const Service& service_;
     AnswerPlan out_;
-    std::map<std::pair<std::uint16_t, Lists>, std::uint16_t> pools_, choices_;
+    std::map<std::pair<std::uint16_t, Lists>, std::uint16_t> pools_;
+    std::map<std::pair<std::uint16_t, std::vector<IpAddress>>, std::uint16_t> choices_;
+    std::vector<std::pair<const Pool*, Lists>> origins_; ///< of each pool that add() has made
+    std::map<Lists, std::uint16_t> rows_;
 };
 
 Lists both(const Lists& a, const Lists& b) {
@@ -126,7 +165,11 @@ AnswerPlan by_network(const AnswerPlan& plan, const Service& service, const Clie
         if (lists.empty() && !unlisted[number]) unlisted[number] = seen.add(number, pools[number], {});
         table[k] = lists.empty() ? *unlisted[number] : seen.add(number, pools[number], both(named, lists));
     }
-    return seen.take(std::move(table));
+    ClassTable::Values sources(table.size(), seen.add_source({}));
+    for (std::size_t k = 0; k < sources.size(); ++k)
+        if (const Lists& lists = clients.classes.place(k).lists; !lists.empty())
+            sources[k] = seen.add_source(both(named, lists));
+    return seen.take(std::move(table), std::move(sources));
 }
 
 } // namespace fairway::policies

@@ -110,6 +110,15 @@ class Explainer {
             line("client", "", "kept",
                  "every client is sent to the same site, but not to the same addresses there");
         else line("client", "", "kept", "the answer does not depend on where the client is");
+        const auto has_own_addresses = [&](const Endpoint& e) {
+            return addresses_for(*clients_, e.addresses, c_.service) !=
+                   addresses_for({}, e.addresses, c_.service);
+        };
+        if (address && is_unroutable(*address) &&
+            std::ranges::any_of(c_.service.endpoints, has_own_addresses))
+            line("client", "", "kept",
+                 "it gets no address with `networks` through a resolver whose public address is not in that "
+                 "endpoint's `networks`");
         if (s_.plan.kind == AnswerPlan::Kind::pooled)
             return pool(s_.plan.pools[s_.plan.by_client.empty() ? 0 : s_.plan.by_client.at(k)], address);
         if (s_.plan.kind != AnswerPlan::Kind::by_client) return draw();
