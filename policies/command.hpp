@@ -209,6 +209,7 @@ struct MemberRecord {
     std::optional<Named> named{};
     bool proved = true; ///< it has passed once
     bool excused = false; ///< as in MemberHealth
+    bool reports_missing = false; ///< likewise
     std::optional<Reason> standing_error{}; ///< likewise
     /// The last position of a primary, which only the process of an upgrade takes over (L16).
     struct Sample {

@@ -211,7 +211,8 @@ constexpr Key checks_keys[] = {
      "A file whose first line is the token of this datacenter, at least 20 characters long."},
     Key{"checks.*.ttl", duration, "15s",
         "`push`: how long a report is valid. Without a newer report, the state of the datacenter then "
-        "becomes unknown."}
+        "becomes unknown. After three times as long the check fails, if it is the only evidence of an "
+        "endpoint's health and another datacenter still reports."}
         .within(1, 3600),
 };
 

@@ -91,6 +91,7 @@ MemberRecord member_of(const Json& j) {
             .named = named_of(j),
             .proved = j.value("proved", true),
             .excused = j.value("excused", false),
+            .reports_missing = j.value("reports_missing", false),
             .standing_error = parse_reason(j.value("standing_error", "")),
             .sample = sample_of(j),
             .isolated = j.value("isolated", false)};
@@ -227,6 +228,7 @@ std::string to_json(const MemberRecord& r) {
         .field("named", named(r.named))
         .field("proved", r.proved)
         .field("excused", r.excused)
+        .field("reports_missing", r.reports_missing)
         .field("standing_error", r.standing_error ? to_string(*r.standing_error) : "")
         .field("sample", r.sample ? sample_json(*r.sample) : Json(nullptr))
         .field("isolated", r.isolated)

@@ -174,7 +174,10 @@ void Engine::State::end_drill(Effects& out, const std::string& why, Severity sev
     for (MemberState& m : members) {
         if (!played_lost(m)) continue;
         const auto truth = drill->truth.find(m.id);
+        const bool expects_reports = m.health.expects_reports();
         m.health = truth == drill->truth.end() ? MemberHealth{} : std::move(truth->second);
+        if (expects_reports) m.health.reports.edit().expected_since = now.mono; // The drill has hidden them.
+        else m.health.reports = {};
         auto record = record_of(m, now);
         record.decided = m.health.works.verdict != Readiness::undecided;
         out.members.push_back(std::move(record));

@@ -100,6 +100,7 @@ MemberRecord record_of(const MemberState& m, Now now) {
     r.keeps_up = held(m.health.keeps_up);
     r.proved = m.health.proved;
     r.excused = m.health.excused;
+    r.reports_missing = m.health.reports_missing();
     r.isolated = m.store->roster.isolated;
     r.standing_error = m.health.standing_error->reason;
     const RoleTrack& t = m.health.claim;
@@ -395,6 +396,7 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     if (step.changed || loaded || standing() != stood || applies_otherwise) stir(m, now);
     if (step.changed) tell(m, seen, step, out, now);
     if (step.stored) out.members.push_back(record_of(m, now));
+    if (m.health.expects_reports()) review_reports(m, seen, out, now);
     if (votes) poll(slot, seen, out, now);
 }
 
@@ -442,7 +444,7 @@ Effects Engine::start(Now now, bool accepted) {
 Effects Engine::observe(std::span<const Observation> batch, Now now) {
     State& st = *state_;
     return st.step(now, [&](Effects& out) {
-        for (const Observation& seen : batch) st.take(seen, out, now);
+        for (const Observation& seen : batch) st.take_own(seen, out, now);
         st.weigh_silence(out, now);
         st.hear_witnesses(out, now);
     });

@@ -178,6 +178,7 @@ void Engine::State::bind_members(Now now, std::optional<Binding> prepared) {
         for (; retired != binding->retired.end() && retired->first.service == s; ++retired)
             depend(members, retired->second, s);
     }
+    expect_reports(now);
 
     for (AboutToFall& b : std::exchange(about_to_fall, {})) {
         if (gone(b.slot)) continue;
@@ -341,6 +342,8 @@ void Engine::State::restore(const Restored& restored, Now now) {
         if (r.degraded) m.health.whole = {.verdict = Readiness::unready, .since = now.mono};
         m.health.weight = r.weight;
         m.health.excused = r.excused;
+        if (r.reports_missing && m.health.expects_reports())
+            m.health.reports.edit().absence.condemn(now.mono);
         if (r.standing_error) m.health.standing_error.edit().reason = r.standing_error;
         if (r.up) m.health.last_pass = now.mono; // a witness (L4): it passed less than a minute ago
     }

@@ -1,6 +1,7 @@
 // The engine takes the messages of other nodes, and tells a new one everything (L22, L26).
 #include "policies/engine/record_sync.hpp"
 #include "policies/engine/stores.hpp"
+#include "policies/health/missing_reports.hpp"
 #include "policies/service/sites/early_use.hpp"
 #include "policies/service/start/active_site.hpp"
 
@@ -91,17 +92,15 @@ void Engine::State::take_ballot(MemberSlot slot, NodeIndex from, const Ballot& b
     if (m.health.works.fails == 0 && m.health.last.begun < now.mono) out.look.push_back(m.id);
 }
 
-/// Of a report the newest counts, whoever got it. Of a database that this node cannot see now, its role does.
+/// Another node's report counts while this one has none. Of a database that it cannot see now, the role does.
 void Engine::State::take_sight(const Observation& seen, Effects& out, Now now) {
     if (seen.member >= slot_of.size() || slot_of[seen.member] < 0) return;
     MemberState& m = members[static_cast<std::size_t>(slot_of[seen.member])];
     const Observation& last = m.health.last;
     if (played_lost(m)) return;
     if (is_told(*m.spec.check)) {
-        const bool reported = std::holds_alternative<PushCheck>(m.spec.check->kind);
-        const bool lacking =
-            last.outcome == Outcome::unknown || seen.begun - last.begun > 2 * m.spec.check->timing.interval;
-        if (seen.begun > last.begun && (reported || lacking)) take(seen, out, now);
+        if (m.health.expects_reports() && needs_relayed_result(*m.health.reports, seen, *m.spec.check))
+            take(seen, out, now);
         return;
     }
     if (ends_backlog(last, seen)) out.look.push_back(m.id);

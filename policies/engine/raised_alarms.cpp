@@ -75,7 +75,10 @@ void report_members(std::span<const MemberState> members, std::vector<Alarm>& al
                                         m.spec.target_text() + " responds, but " + refusal_text(m), since, "",
                                         m.spec.datacenter));
     }
-    const auto awake = [&](const MemberState& m) { return !rests(m, context_of); };
+    // A check that has failed for its missing results is reported by the alarms of its services.
+    const auto awake = [&](const MemberState& m) {
+        return !rests(m, context_of) && !m.health.reports_missing();
+    };
     const auto add_own_fault = [&](const std::string& text, const Affected& affected) {
         const CheckTiming& timing = affected.first->spec.check->timing;
         alarms.emplace_back(make_alarm(AlarmId::own_fault, text, affected.since)).quiet =

@@ -156,6 +156,13 @@ MemberReport report_of(const MemberState& m, Instant started) {
     if (m.health.last.begun != Instant{}) r.last = m.health.last;
     if (r.last && r.last->outcome == Outcome::unknown)
         r.verdict = Readiness::undecided; // never shown as up or down
+    if (m.health.reports_missing()) {
+        const Run& absence = m.health.reports->absence;
+        r.verdict = Readiness::unready;
+        r.since = r.first_failed = r.failing_since = absence.since;
+        r.passes = absence.passes;
+        r.recovers = absence.passes > 0;
+    }
     r.has_had_lag = m.lag.has_value();
     return r;
 }

@@ -192,6 +192,9 @@ struct Engine::State {
     void take_hook_result(const HookResult& result, Effects& out, Now now);
     void settle_rejoin(const ServiceState& s, Effects& out, Now now);
     void take(const Observation& seen, Effects& out, Now now);
+    void take_own(const Observation& seen, Effects& out, Now now); ///< not one that another node has passed on
+    void expect_reports(Now now);                                  ///< after the members have been bound
+    void review_reports(MemberState& m, const Observation& seen, Effects& out, Now now);
     void tell(const MemberState& m, const Observation& seen, const MemberHealth::Step& step, Effects& out,
               Now now);
     Effects settle(Now now); ///< turns of every dirty service

@@ -1,5 +1,7 @@
 #include "policies/health/binding.hpp"
 
+#include "policies/health/missing_reports.hpp"
+
 #include "config/probe_spec.hpp"
 #include "policies/health/probe_identities.hpp"
 
@@ -56,6 +58,7 @@ class Binder {
             BoundEndpoint bound;
             const bool looked_at = is_checked(s, e);
             if (s.application && looked_at) bound.application = bind(s, e, *s.application, true);
+            if (!s.stateful) mark_sole_reports(bound.application, model_);
             if (s.stateful && looked_at) bound.stateful = bind(s, e, *s.stateful, false);
             if (s.load) bound.load = load_of(s, e, s.load->from);
             endpoints.push_back(std::move(bound));

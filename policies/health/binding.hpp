@@ -21,7 +21,8 @@ struct BoundCheck {
     CheckIndex check = 0;
     bool per_address = false; ///< members[i] is about addresses[i]; else all are about the endpoint
     std::vector<MemberSlot> members;
-    bool should_pass = true; ///< false: it stands only under `not`, or is not required
+    bool should_pass = true;       ///< false: it stands only under `not`, or is not required
+    bool fails_if_missing = false; ///< Nothing else would show the loss of the endpoint (L3a).
 };
 
 struct BoundEndpoint {

@@ -110,6 +110,15 @@ struct RateLimit {
     Instant rests_until{};
 };
 
+/// The results of a `push` or `prometheus` check whose absence is a failure for some service (L3a).
+struct ReportTrack {
+    Instant expected_since{}; ///< the start of this node, or the reload that made the absence count
+    Instant latest{};         ///< of any result, also one that another node has passed on
+    Instant latest_own{};
+    Instant unbroken_since{}; ///< Each result since then has arrived while the previous one was fresh.
+    Run absence{};            ///< unready from the failure until `rise` passes and the hold-down
+};
+
 /// Everything remembered of one member.
 struct MemberHealth {
     Run works;    ///< does it work
@@ -140,8 +149,9 @@ struct MemberHealth {
     RecentProbes recent;
     Sparse<RateLimit> rate_limit;
     Sparse<StandingError> standing_error;
-    Responses responses; ///< to this node or to another one
-    Responses passes;    ///< of an application: for this node, or for one in another datacenter
+    Sparse<ReportTrack> reports; ///< allocated exactly if expects_reports()
+    Responses responses;         ///< to this node or to another one
+    Responses passes;            ///< of an application: for this node, or for one in another datacenter
 
     // ---- what counts: agreed on, or seen by this node where it is alone
     Readiness verdict() const { return shared ? shared->works : works.verdict; }
@@ -151,6 +161,10 @@ struct MemberHealth {
     Readiness wholeness() const { return shared ? shared->whole : whole.verdict; }
 
     const Dispute& dispute() const;
+
+    bool expects_reports() const { return reports.is_allocated(); }
+    /// It has failed for the services with BoundCheck::fails_if_missing. For the others verdict() stays.
+    bool reports_missing() const { return reports->absence.verdict == Readiness::unready; }
 
     /// What a result has changed.
     struct Step {

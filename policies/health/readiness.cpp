@@ -71,9 +71,19 @@ Readiness verdict_of(const MemberState& m, Measure measure) {
     return measure == Measure::risen && risen ? Readiness::ready : h.ready();
 }
 
+/// The return of missing reports is measured like any other recovery (L3a).
+Readiness verdict_for(const BoundCheck& b, const MemberState& m, Measure measure) {
+    if (!b.fails_if_missing || !m.health.reports_missing()) return verdict_of(m, measure);
+    const Run& absence = m.health.reports->absence;
+    const bool has_no_delay = measure == Measure::passing || measure == Measure::recovering ||
+                              measure == Measure::working || measure == Measure::reached;
+    const bool is_back = has_no_delay ? absence.passes > 0 : measure == Measure::risen && absence.risen;
+    return is_back ? verdict_of(m, measure) : Readiness::unready;
+}
+
 Readiness check_verdict(const BoundCheck& b, std::span<const MemberState> members, Measure measure) {
     Count c;
-    for (MemberSlot slot : b.members) c.add(verdict_of(members[slot], measure));
+    for (MemberSlot slot : b.members) c.add(verdict_for(b, members[slot], measure));
     auto of =
         b.members.empty() ? Requirements::Of::any : members[b.members.front()].spec.check->requirements.of;
     return combine(c, of);
@@ -87,7 +97,7 @@ Readiness tier(const Expression& e, const std::vector<BoundCheck>& bound,
             if (b.check != check || b.members.empty()) continue;
             if (measure == Measure::cold && !members[b.members.front()].spec.check->requirements.max_lag)
                 return b.should_pass ? Readiness::ready : Readiness::unready;
-            return b.per_address ? verdict_of(members[b.members[i]], measure)
+            return b.per_address ? verdict_for(b, members[b.members[i]], measure)
                                  : check_verdict(b, members, measure);
         }
         return Readiness::ready; // nothing is looked at: unchecked on purpose
@@ -235,6 +245,7 @@ const MemberState* culprit(std::span<const BoundCheck> tier, std::span<const Mem
     for (const BoundCheck& b : tier)
         for (MemberSlot slot : b.members) {
             const MemberState& m = members[slot];
+            if (b.fails_if_missing && m.health.reports_missing()) return &m;
             if (m.health.ready() == Readiness::ready || !b.should_pass) continue;
             if (!worst ||
                 (worst->health.ready() == Readiness::undecided && m.health.ready() == Readiness::unready))

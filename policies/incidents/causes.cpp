@@ -218,7 +218,7 @@ std::string Grouping::state_of(const MemberReport& m, const std::string& since) 
     if (has_disputed_failure(m))
         return " has been unhealthy since " + since + ". It " + dispute_in_words(m) + ".";
     if (!m.last) return " has been unhealthy since " + since + ".";
-    if (m.last->outcome != Outcome::fail)
+    if (m.last->outcome != Outcome::fail && (m.last->outcome != Outcome::unknown || m.recovers))
         return " has been unhealthy since " + since + ", and is recovering.";
     const std::string words(in_words(m.last->reason)), detail = unmarked(m.last->detail);
     const bool adds = !detail.empty() && !is_gone(m) && lower_case(detail) != lower_case(words);

@@ -34,6 +34,8 @@ std::string member_text(const ServiceContext& c, const MemberState& m) {
     if (last.begun == Instant{}) return text + " has no result yet";
     if (m.health.verdict() == Readiness::ready && m.health.requirements() != Readiness::ready)
         return text + " does not meet its requirements (" + last.facts->to_string() + lag_text(m) + ")";
+    if (last.outcome == Outcome::unknown && m.health.reports_missing())
+        return text + " fails, because its results are missing: " + reason_with_id(last.reason, last.detail);
     if (last.outcome == Outcome::unknown)
         return text +
                (last.reason == Reason::no_data
@@ -41,7 +43,7 @@ std::string member_text(const ServiceContext& c, const MemberState& m) {
                     : " has no result, because of a local fault or because it was refused: ") +
                reason_with_id(last.reason, last.detail);
     if (last.outcome != Outcome::fail) {
-        const Run& works = m.health.works;
+        const Run& works = m.health.reports_missing() ? m.health.reports->absence : m.health.works;
         if (works.verdict == Readiness::ready && m.health.verdict() == Readiness::unready)
             return text + (m.health.recovers() ? " is recovering for other name servers"
                                                : " passes for this name server, but fails for others");

@@ -27,7 +27,7 @@ Instant begin_of_passes(const ServiceContext& c, EndpointIndex e) {
         if (h.works.passes > 0) begin = std::max(begin, h.works.begin);
         else if (h.shared && h.recovers()) begin = c.now.mono; // Other nodes have seen it pass first.
         if (h.shared) begin = std::max(begin, h.shared->failed_until);
-        for (const Run* run : {&h.meets, &h.keeps_up})
+        for (const Run* run : {&h.meets, &h.keeps_up, &h.reports->absence})
             if (run->verdict == Readiness::unready && run->passes > 0) begin = std::max(begin, run->begin);
         return false;
     });

@@ -49,8 +49,9 @@ TEST_CASE("L3: a site that reports itself down goes after `fall` reports, and re
     CHECK(s.endpoint("shop", "east").fit);
 }
 
-TEST_CASE("L3: a site that falls silent is unknown: nothing moves, and an alarm says who") {
-    PushDrill s(by_report);
+TEST_CASE("L3: a probed site that falls silent is unknown: nothing moves, and an alarm says who") {
+    PushDrill s("    policy: {type: active_passive, order: [east, west]}\n"
+                "    application: {all: [says, {type: http, port: 8080}]}\n");
     s.reports_for(1min);
     const auto begun = s.now();
     s.reporting.erase("east");
