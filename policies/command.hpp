@@ -65,8 +65,9 @@ struct Override {
     bool rests = false; ///< set at the same time as another one elsewhere: together they would leave nothing
     std::string ended_by{}; ///< the operator who ended it; empty: it has expired, or was ended automatically
 
+    bool open_ended = false; ///< it lasts until it is ended, and `expires` is decades away
+
     // ---- of the kinds that steer
-    bool open_ended = false;    ///< it lasts until it is ended, and `expires` is decades away
     std::uint64_t permille = 0; ///< of its traffic that a partial drain takes from an endpoint
     Weights weights{};          ///< an endpoint that is not named has its configured weight
     Weights earlier_weights{};  ///< of a gradual shift: where it began

@@ -219,9 +219,11 @@ void transfer_sections(auto& a, auto& m, std::vector<Override>& steering) {
 
 template<class A> void transfer(A& a, Is<Votes> auto& message) {
     auto& m = message.said;
-    // The overrides that steer have a list of their own.
+    // The overrides that steer have a list of their own. Only that has `open_ended`, and 0.6.0 accepts every
+    // kind there.
     std::vector<Override> overrides, steering;
-    for (const Override& o : m.records.overrides) (o.steers() ? steering : overrides).push_back(o);
+    for (const Override& o : m.records.overrides)
+        (o.steers() || o.open_ended ? steering : overrides).push_back(o);
     transfer_votes(a, m, overrides);
     transfer_sections(a, m, steering);
     if constexpr (A::reads) {

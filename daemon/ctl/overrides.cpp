@@ -87,9 +87,9 @@ Arguments scope_and(const Arguments& more) {
     return all;
 }
 
-Arguments said_of_one() {
+Arguments said_of_one(const char* expiry = "Expire after this duration, such as 30m (default never).") {
     return scope_and({{option, "reason", "The reason, which is shown in status and history."},
-                      {option, "for", "Expire after this duration, such as 30m (default 24h)."},
+                      {option, "for", expiry},
                       {flag, "force", "Proceed even if a service loses its last datacenter in rotation."},
                       this_node});
 }
@@ -110,8 +110,7 @@ Command drain() {
         {selector({option, "share", "Drain only this percentage of the datacenter's traffic, such as 30%."}),
          address,
          {flag, "dry-run", "Show how the traffic would move, and change nothing. Needs no reason."}});
-    return {"drain",
-            "Take a datacenter or service out of rotation until it is undrained or the drain expires.",
+    return {"drain", "Take a datacenter or service out of rotation until it is undrained.",
             std::move(arguments), [](Context& c) { return set(c, "drain"); }};
 }
 
@@ -132,7 +131,8 @@ Command maintenance() {
 }
 
 Command force() {
-    Arguments arguments = said_of_one();
+    Arguments arguments =
+        said_of_one("Expire after this duration, such as 30m (default 24h for up, and never for down).");
     arguments.insert(
         arguments.begin(),
         {positional, "how",

@@ -139,11 +139,11 @@ Json json(const Override& o) {
            {"operator", o.operator_name},
            {"since", to_string(o.since)},
            {"expires", to_string(o.expires)},
+           {"open_ended", o.open_ended},
            {"with_hooks", o.with_hooks},
            {"this_node", o.this_node}};
     if (!o.steers()) return j;
     j["detail"] = steering_text(o);
-    j["open_ended"] = o.open_ended;
     if (o.kind == Override::Kind::address_drain) j["address"] = o.scope.address;
     if (o.kind == Override::Kind::partial_drain) j["share"] = static_cast<double>(o.permille) / 1000;
     if (o.kind == Override::Kind::weight)

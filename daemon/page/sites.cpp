@@ -55,7 +55,7 @@ std::string card(const Facts& f, const DatacenterReport& d) {
 std::string ordered(const Facts& f, const std::string& datacenter) {
     for (const Override& o : f.report.overrides) {
         if (o.scope.datacenter != datacenter || !o.scope.service.empty() || !o.scope.tag.empty()) continue;
-        const std::string end = " until " + when(o.expires, f.report.at.wall);
+        const std::string end = o.open_ended ? "" : " until " + when(o.expires, f.report.at.wall);
         switch (o.kind) {
         case Override::Kind::drain: return "drained" + end;
         case Override::Kind::maintenance: return "under maintenance" + end;

@@ -201,7 +201,7 @@ paths:
       summary: Take a datacenter or service out of rotation. Probes continue
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, address: {type: string, description: only this IP address}, share: {type: string, example: "30%", description: only this part of the traffic}, reason: {type: string, description: required except in a dry run}, for: {type: string, example: 4h}, force: {type: boolean}, this_node: {type: boolean, description: do not share the override with the other nodes of a cluster}, dry_run: {type: boolean, description: "change nothing, and return the effects or the refusal"}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, address: {type: string, description: only this IP address}, share: {type: string, example: "30%", description: only this part of the traffic}, reason: {type: string, description: required except in a dry run}, for: {type: string, example: 4h, description: by default until it is ended}, force: {type: boolean}, this_node: {type: boolean, description: do not share the override with the other nodes of a cluster}, dry_run: {type: boolean, description: "change nothing, and return the effects or the refusal"}, while_frozen: {type: boolean}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/undrain:
     post:
@@ -233,7 +233,7 @@ paths:
       summary: Take a datacenter or service out of rotation for planned work
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, reason: {type: string}, for: {type: string, example: 4h}, force: {type: boolean}, this_node: {type: boolean, description: do not share the override with the other nodes of a cluster}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, reason: {type: string}, for: {type: string, example: 4h, description: by default until it is ended}, force: {type: boolean}, this_node: {type: boolean, description: do not share the override with the other nodes of a cluster}, while_frozen: {type: boolean}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/end-maintenance:
     post:
@@ -257,7 +257,7 @@ paths:
       summary: "Treat a datacenter or service as unhealthy, regardless of its checks"
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, reason: {type: string}, for: {type: string, example: 4h}, force: {type: boolean}, this_node: {type: boolean, description: do not share the override with the other nodes of a cluster}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, reason: {type: string}, for: {type: string, example: 4h, description: by default until it is ended}, force: {type: boolean}, this_node: {type: boolean, description: do not share the override with the other nodes of a cluster}, while_frozen: {type: boolean}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/unforce:
     post:

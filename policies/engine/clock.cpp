@@ -24,6 +24,11 @@ constexpr Duration clock_is_set_within = 10min;
 
 } // namespace
 
+void keep_open(Override& o, Now now) {
+    if (o.open_ended && !o.ended && o.expires < now.wall_at(now.mono + until_ended / 2))
+        o.expires = now.wall_at(now.mono + until_ended);
+}
+
 void Engine::State::follow_clock(Effects& out, Now now) {
     if (now.mono >= clock_proved && !said_before.empty()) {
         said_before.clear();
@@ -60,6 +65,7 @@ void Engine::State::leap(std::chrono::milliseconds step, Effects& out, Now now) 
     for (Override& o : overrides) {
         if (const Override* said = before_start(o)) {
             o.expires = said->expires > now.wall ? said->expires : now.wall_at(clock_proved);
+            keep_open(o, now);
             continue;
         }
         o.since += step;

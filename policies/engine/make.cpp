@@ -268,6 +268,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
     overrides = restored.overrides;
     std::ranges::copy_if(overrides, std::back_inserter(ended), &Override::ended);
     std::erase_if(overrides, &Override::ended);
+    for (Override& o : overrides) keep_open(o, now);
     // A clock that was set back a little is none the worse; one that starts in the past proves nothing.
     auto age = restored.alive ? std::optional(now.wall - *restored.alive) : std::nullopt;
     warm = age && *age > -health_is_true_for && *age < health_is_true_for;

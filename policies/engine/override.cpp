@@ -314,6 +314,8 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
     out.overrides = true;
     discarded_weights.erase(o.id);
     if (result.message.empty()) result.message = done_to(o);
+    if (o.open_ended && o.kind != Override::Kind::weight)
+        result.message += " until an operator ends the override";
     result.message += until_text(o, now.wall) + replaced + others_do(o) + failover_notice(without_standby);
     log_override(o, Change::override_set, deed(o, o.scope.to_string(), now.wall), out, now);
     if (o.kind == Override::Kind::freeze) review_freezes(out, now);

@@ -171,7 +171,10 @@ bool RecordSync::take_override(const Override& o, bool whole) {
     }
     if (o.unsure) return false;
     if (mine != overrides_.end() && std::erase_if(engine_.said_before, same) > 0) {
+        const bool open_ended = mine->open_ended;
         *mine = o; // Our own clock is not proved yet.
+        mine->open_ended |= open_ended;
+        keep_open(*mine, now_);
         return true;
     }
     if (mine != overrides_.end() && mine->scope != o.scope && model_.find_datacenter(o.scope.datacenter) &&
@@ -186,8 +189,10 @@ bool RecordSync::take_override(const Override& o, bool whole) {
         return true;
     }
     if (mine != overrides_.end()) {
-        if (o.expires >= mine->expires) return false;
-        mine->expires = o.expires; // of two remaining times the shorter counts
+        // Of two remaining times the shorter counts. 0.6.0 passes an open-ended drain on as one for a year.
+        if (mine->open_ended || (!o.open_ended && o.expires >= mine->expires)) return false;
+        mine->expires = o.expires;
+        mine->open_ended = o.open_ended;
         out_.overrides = true;
         return true;
     }
@@ -270,8 +275,7 @@ void RecordSync::take_overrides(std::span<const Override> theirs, bool whole) {
     std::ranges::stable_partition(in_order, &Override::ended);
     for (Override& o : in_order) {
         if (o.instance.empty() || !is_shared(o)) continue;
-        if (o.open_ended && !o.ended)
-            o.expires = now_.wall_at(now_.mono + until_ended); // a message has at most a year
+        keep_open(o, now_);
         o.step_since = {};
         o.paused.clear();
         o.overdue = false;

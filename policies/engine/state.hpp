@@ -405,6 +405,8 @@ bool usable_if_needed(const ServiceState& s, const ServiceContext& c, EndpointIn
 
 /// What a member's key begins with: the kind, and what is looked at (config/check.cpp).
 std::string place_in(const std::string& key);
+/// Moves the expiry of an open-ended override decades away, if a node message or a wrong clock has brought it near.
+void keep_open(Override& o, Now now);
 std::string override_text(const Override& o); ///< "the drain of datacenter east"
 void log_override(const Override& o, Change change, std::string reason, Effects& out, Now now,
                   Severity severity = Severity::info);

@@ -4,6 +4,7 @@
 #include "policies/incidents/client_impact.hpp"
 #include "policies/incidents/grouping.hpp"
 #include "policies/report/alarms.hpp"
+#include "policies/service/overrides/command_text.hpp"
 #include "policies/service/overrides/overrides.hpp"
 #include "policies/service/when.hpp"
 
@@ -150,6 +151,10 @@ Incident& Grouping::act(std::size_t index) {
     if (const std::string lost = not_configured(o.scope); !lost.empty())
         i.text += " The configuration does not have " + lost + ", so the override has no effect.";
     if (!i.planned) i.severity = Severity::warning;
+    if (!i.planned && o.open_ended && r_.at.wall - o.since >= planned_for) {
+        add_sentence(i.text, "it was set more than a day ago, and does not expire");
+        i.next.push_back(end_command(o, r_.overrides));
+    }
     acts_[index] = &i;
     return i;
 }

@@ -29,7 +29,7 @@ void set_override(Happening& h, Server& server, policies::SetOverride set) {
                forces_end = h.random.chance(0.5);
     const bool weights = set.kind == Override::Kind::weight, drill = set.kind == Override::Kind::drill;
     set.reason = "work";
-    set.lasts = expires ? h.event.lasts : weights ? policies::until_ended : drill ? 10min : 24h;
+    set.lasts = expires ? h.event.lasts : default_duration(set.kind);
     set.force = h.random.chance(0.2) && !drill;
     set.this_node = h.random.chance(0.1) && h.trial.schedule.steps == 0 && !weights && !drill;
     std::string text = std::string(to_string(set.kind)) + " " + set.scope.to_string();

@@ -1,5 +1,6 @@
 // An operator gives overrides during faults, and later follows the offered commands. The judge Way out
 // requires that these commands are accepted, and that they end what only the overrides have caused.
+#include "policies/commands.hpp"
 #include "tests/sim/offered.hpp"
 #include "tests/sim/swarm/trial.hpp"
 
@@ -86,6 +87,11 @@ void Trial::follow_offer(Server& server, const std::string& line, bool must_be_a
         stage.violated("Way out", server.name + " offers `" + line + "`, and refuses it: " + result.message);
 }
 
+Duration default_duration(OverrideKind kind) {
+    const policies::Command command{policies::SetOverride{.kind = kind}};
+    return std::get<policies::SetOverride>(policies::kind_of(command).blank.what).lasts;
+}
+
 void give_lasting_override(Happening& h, Server& server) {
     using enum OverrideKind;
     const OverrideKind kind =
@@ -95,7 +101,8 @@ void give_lasting_override(Happening& h, Server& server) {
     const policies::Scope scope{h.random.chance(0.5) ? h.service.name() : "",
                                 kind == freeze ? "" : server.edition.name_of(h.site)};
     const std::string text = std::string(to_string(kind)) + " " + scope.to_string();
-    const policies::SetOverride set{.scope = scope, .reason = "work", .force = true, .kind = kind};
+    const policies::SetOverride set{
+        .scope = scope, .reason = "work", .lasts = default_duration(kind), .force = true, .kind = kind};
     if (!h.trial.command(server, text, set, kind != freeze && is_frozen(h.stage, server)).accepted) return;
     h.trial.ends(h.event, text, [&trial = h.trial, text, end = policies::EndOverride{scope, kind, true}] {
         if (trial.stage.running().empty()) return;
@@ -119,6 +126,7 @@ void fail_during_work(Happening& h, Server& server) {
     Stage& stage = h.stage;
     const policies::SetOverride set{.scope = {"", server.edition.name_of(h.site)},
                                     .reason = "work",
+                                    .lasts = policies::until_ended,
                                     .kind = h.random.chance(0.5) ? OverrideKind::drain
                                                                  : OverrideKind::maintenance};
     if (!stage.report(server).incidents.empty() ||

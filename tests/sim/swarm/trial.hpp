@@ -117,6 +117,7 @@ bool is_left_to_ranking(const Subject& s);
 void judge_ranking(const Subject& s);
 void do_routine(Happening& h);
 void give_command(Happening& h);
+Duration default_duration(policies::Override::Kind kind); ///< of its command without `--for`
 void give_lasting_override(Happening& h, Server& server);
 /// A site is drained or put under maintenance, and then its applications fail.
 void fail_during_work(Happening& h, Server& server);

@@ -148,6 +148,15 @@ TEST_CASE("overrides that steer follow the other records") {
     CHECK((got.weights == shift.weights && got.step == 3));
 }
 
+TEST_CASE("an open-ended drain is sent in the list that has that field") {
+    Votes m;
+    m.said.records.overrides = {
+        {.id = "drain:east", .since = now.wall, .expires = now.wall, .open_ended = true}};
+    const auto read = decode(encode(m, now), now);
+    REQUIRE(read);
+    CHECK(std::get<Votes>(*read).said.records.overrides.at(0).open_ended);
+}
+
 TEST_CASE("holds, switches and announcements have their released bytes") {
     Votes m;
     m.said.holds = {{"shop", "east", 90s}};

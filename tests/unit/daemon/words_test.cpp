@@ -131,7 +131,10 @@ TEST_CASE("commands are read field by field, and nothing in them is ignored") {
     CHECK(d.force);
     CHECK(command<SetOverride>("drain", R"({"service":"Shop.TEST.","reason":"x"})").scope.service ==
           "shop.test");
-    CHECK(command<SetOverride>("drain", R"({"service":"a","reason":"x"})").lasts == 24h);
+    for (const char* route : {"drain", "maintenance", "force-down"})
+        CHECK(command<SetOverride>(route, R"({"service":"a","reason":"x"})").lasts == until_ended);
+    for (const char* route : {"force-up", "freeze"})
+        CHECK(command<SetOverride>(route, R"({"service":"a","reason":"x"})").lasts == 24h);
     CHECK(command<SetOverride>("force-up", R"({"tag":"payments","reason":"x"})").kind ==
           Override::Kind::force_up);
     CHECK(command<SetOverride>("freeze", R"({"reason":"x"})").scope == Scope{});
