@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,12 @@ struct Cluster {
         for (std::size_t i = 0; i < nodes.size(); ++i)
             if (nodes[i].name == node) return static_cast<NodeIndex>(i);
         return std::nullopt;
+    }
+    /// The number of datacenters that have a node.
+    std::size_t locations() const {
+        std::set<std::string_view> names;
+        for (const ClusterNode& node : nodes) names.insert(node.datacenter);
+        return names.size();
     }
     bool operator==(const Cluster&) const = default;
 };

@@ -38,7 +38,7 @@ using CheckIndex = std::uint16_t;
 struct Node {
     std::string name;                          ///< default: the host's name
     std::optional<DatacenterIndex> datacenter; ///< unset: outside all of them
-    bool runbook = false;                      ///< this one, of several, runs the hooks (L17)
+    bool runbook = false;                      ///< it may run hooks in a cluster, or else is the only Fairway
 };
 
 /// DNS cookies (RFC 7873, 9018). Servers that answer for one another share the secrets.
@@ -311,9 +311,10 @@ struct Service {
     std::optional<std::uint16_t> group; ///< index into Model::groups: they move together
 
     Failover failover = Failover::automatic;
-    /// It says `failover: approval`, or moves together with a service that keeps deleted objects.
+    /// It needs approval by its `failover` or its `promote` hook, or moves together with a service that keeps deleted objects.
     bool guarded = false;
-    Duration failover_after{}; ///< delays the automatic failover from a lost datacenter
+    /// Delays the automatic failover from a lost datacenter. The longest value of a database's services counts.
+    std::optional<Duration> failover_after{};
     Failback failback = Failback::delayed;
     Duration failback_after = 300s;
     OnNoPrimary on_no_primary = OnNoPrimary::hold;
@@ -321,8 +322,6 @@ struct Service {
     Standby standby = Standby::warm;
     Duration start_timeout = 300s; ///< for the application of a cold standby, from the end of its promotion
     std::map<Hook::Step, Hook> hooks;
-    /// Another name server of the zone runs the hooks (`runbook: false` without a cluster). Here they need approval.
-    bool hooks_run_elsewhere = false;
     /// Its zone lists other name servers that decide on their own: there is neither a cluster nor a zone transfer.
     bool has_unlinked_servers = false;
     /// If objects may join it: the datacenters in order of preference, with those that have not joined.
@@ -340,6 +339,10 @@ struct Service {
     bool has_data_hooks() const {
         return hooks.contains(Hook::Step::fence) || hooks.contains(Hook::Step::promote) ||
                hooks.contains(Hook::Step::failback);
+    }
+    /// It applies if no service of the database sets `failover.after`, and outlasts the failover of a router.
+    Duration default_failover_delay() const {
+        return follows_primary() && failover == Failover::automatic ? Duration(30s) : Duration{};
     }
     bool has_cold_standbys() const { return standby != Standby::warm; }
     /// The deletion of an object does not take its endpoint out of rotation.

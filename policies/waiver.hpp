@@ -31,7 +31,6 @@ enum class BlockerId : std::uint8_t {
     reason_unconfirmed,
     another_claim,
     without_cluster,
-    runs_elsewhere,
     not_current,
     without_peer,
     // No switch begins by itself.

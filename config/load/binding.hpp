@@ -22,6 +22,11 @@ struct NamedCheck {
 
 struct ServiceNotes {
     Place name, policy, ttl;
+    Place failover, failback;                    ///< of the key, or else of the service
+    std::optional<Place> standby, start_timeout; ///< where `standby.mode` and `standby.start_timeout` are set
+    Service::Standby shipped_standby{};          ///< what the product in `hooks.use` has
+    std::string settings_file;                   ///< what a shipped `promote` reads; empty: there is none
+    bool checks_usable = true;                   ///< false: one of its checks was refused
     std::optional<Place> families; ///< where it is said that they are independent
     std::vector<Place> endpoints;
     bool usable = true; ///< false: part of it was refused, and checks that need the whole are left out
@@ -52,7 +57,7 @@ struct Binding {
     std::vector<Service> patterns;
     std::vector<ServiceNotes> services; ///< as in model.services
     std::vector<ZoneNotes> zones;       ///< as in model.zones
-    Place node_name, node_datacenter, node_role;
+    Place node_name, node_datacenter, node_role, cluster_section;
     bool node_witness = false;               ///< as `node.role` says, if it has a place
     bool runbook_said = false;               ///< node.runbook
     std::vector<Name> zone_names;            ///< all there will be, known before the services are read
@@ -94,6 +99,8 @@ void split_families(Binding& b);                              // families.cpp: a
 
 /// Appends one service to the model. Returns false if it uses a check that was refused earlier.
 bool read_service(const Name& name, const Node::Member& member, Binding& b); // services.cpp
+/// Sets what depends on the zones and on other services. It follows each change of the list of services.
+void settle_services(Binding& b); // review.cpp
 void review_services(Binding& b); // review.cpp: the part of review() that concerns single services
 
 void read_dns(const Mapping& m, Binding& b);        // name_server.cpp

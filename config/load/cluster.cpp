@@ -101,15 +101,9 @@ void find_self(const Mapping& m, Cluster& c, Binding& b) {
     node.runbook = false;
 }
 
-std::size_t places_of(const Cluster& c) {
-    std::set<std::string> places;
-    for (const ClusterNode& n : c.nodes) places.insert(n.datacenter);
-    return places.size();
-}
-
 /// Whether the nodes are those of a pair.
 bool has_two_full_nodes_apart(const Cluster& c) {
-    return c.nodes.size() == 2 && places_of(c) == 2 && std::ranges::none_of(c.nodes, &ClusterNode::witness);
+    return c.nodes.size() == 2 && c.locations() == 2 && std::ranges::none_of(c.nodes, &ClusterNode::witness);
 }
 
 void review_pair(const Mapping& m, const Cluster& c, Binding& b) {
@@ -132,17 +126,11 @@ void review_pair(const Mapping& m, const Cluster& c, Binding& b) {
 
 /// With two places a cut link looks like a dead site: somebody has to say what is to be done then.
 void choose_for_two(const Mapping& m, const Cluster& c, Binding& b) {
-    const std::size_t places = places_of(c);
+    const std::size_t places = c.locations();
     const bool references = !b.model.self_doubt.references.empty();
     if (places == 1)
         b.problems.warning(m.place(), "all name servers of the cluster are in " + c.nodes.front().datacenter +
                                           ", so together they see no more than one of them");
-    if (places == 2 && !references && c.no_quorum == Cluster::NoQuorum::unsaid)
-        b.problems.error(
-            m.place(),
-            "with name servers in two datacenters, a network partition looks like the loss of a site. Set "
-            "`no_quorum: hold` (an unreachable site stays in the answers) or `no_quorum: act` (it is "
-            "removed), or add `self_doubt.references` or a witness in a third location");
     else if (places < 3)
         b.problems.warning(m.place(),
                            "fewer than three datacenters have a name server. A witness in a third location "
@@ -223,6 +211,7 @@ void read_etcd(const Mapping& cluster, Binding& b) {
 
 void read_cluster(const Mapping& m, Binding& b) {
     Cluster& c = b.model.cluster;
+    b.cluster_section = m.place();
     m.read("name", c.name);
     m.read("listen", c.listen);
     using enum Cluster::NoQuorum;
@@ -260,11 +249,12 @@ void review_probes_of_cluster(const Binding& b, const std::map<std::string, doub
 /// No rule keeps the two nodes from promoting different standbys if there is a third datacenter.
 static void review_service_of_pair(const Binding& b, const Service& s, const Place& place) {
     if (s.failover != Service::Failover::automatic || !s.has_data_hooks()) return;
+    const Duration after = s.failover_after.value_or(s.default_failover_delay());
     if (s.follows_primary() && s.hooks.contains(Hook::Step::fence))
         b.problems.warning(place,
                            "a pair cannot distinguish a network partition from the loss of a site. With "
                            "`failover: automatic`, an interruption of " +
-                               (s.failover_after > 10s ? to_string(s.failover_after) : "about ten seconds") +
+                               (after > 10s ? to_string(after) : "about ten seconds") +
                                " can fence a healthy primary and lose its last writes. Set `failover: "
                                "approval`, or add a name server "
                                "in a third location. Otherwise only synchronous replication avoids the loss");
@@ -283,7 +273,7 @@ void review_cluster(const Binding& b, const Service& s, const Place& place) {
     const Cluster& c = b.model.cluster;
     if (c.pair) return review_service_of_pair(b, s, place);
     const bool asks = s.follows_primary() && s.failover == Service::Failover::automatic && !s.hooks.empty();
-    if (!c || !asks || places_of(c) != 2 || c.no_quorum == Cluster::NoQuorum::act) return;
+    if (!c || !asks || c.locations() != 2 || c.no_quorum == Cluster::NoQuorum::act) return;
     b.problems.warning(
         place, "with name servers in two datacenters, a network partition looks like the loss of a site. The "
                "failover then needs approval, although `failover` is automatic. " +

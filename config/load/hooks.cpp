@@ -2,14 +2,12 @@
 
 #include "config/load/draft.hpp"
 #include "config/load/programs.hpp"
-#include "config/probe_spec.hpp"
 #include "config/sentence.hpp"
 #include "config/url.hpp"
 
 #include <algorithm>
 #include <array>
 #include <filesystem>
-#include <set>
 
 namespace fairway::load {
 namespace {
@@ -31,14 +29,25 @@ constexpr std::array<HookKey, 8> hook_keys{{{"prepare", Hook::Step::prepare},
 struct ShippedProduct {
     std::string_view name;
     std::string_view variable; ///< names the settings file in the environment of its hooks
-    bool has_failback = true;  ///< false: a failback is an ordinary switchover
+    /// With a cold standby, a failback is an ordinary switchover.
+    Service::Standby standby = Service::Standby::warm;
+    Duration promote_timeout{}, rejoin_timeout{}; ///< zero: as in `hook_keys`
+
+    Duration timeout_of(const HookKey& key) const {
+        const Duration own = key.step == Hook::Step::promote  ? promote_timeout
+                             : key.step == Hook::Step::rejoin ? rejoin_timeout
+                                                              : Duration{};
+        return own != Duration{} ? own : key.shipped_timeout;
+    }
 };
+// The `promote` of rbd waits for the final snapshot. That of postgresql-backup takes a backup and restores it,
+// and its `rejoin` takes a backup.
 constexpr std::array<ShippedProduct, 5> shipped_products{
     {{"postgresql", "FAIRWAY_POSTGRESQL"},
      {"patroni", "FAIRWAY_PATRONI"},
      {"mysql", "FAIRWAY_MYSQL"},
-     {"rbd", "FAIRWAY_RBD", false},
-     {"postgresql-backup", "FAIRWAY_POSTGRESQL_BACKUP", false}}};
+     {"rbd", "FAIRWAY_RBD", Service::Standby::cold, 5min},
+     {"postgresql-backup", "FAIRWAY_POSTGRESQL_BACKUP", Service::Standby::backup, 4h, 2h}}};
 
 /// The path is relative to the running program, so that an installed tree can be moved. It is one level up
 /// from bin/ and sbin/, and may be two in a build directory.
@@ -87,7 +96,8 @@ void read_hook(const Node& n, Hook::Step step, Hook& hook, Diagnostics& problems
 }
 
 /// Adds the hooks that `use` selects, and returns the environment that all hooks of the service get.
-std::vector<std::string> read_shipped(const Mapping& m, Service& s) {
+std::vector<std::string> read_shipped(const Mapping& m, Draft& d) {
+    Service& s = d.service;
     const ShippedProduct* product = nullptr;
     m.choose("use", product,
              {{"postgresql", &shipped_products[0]},
@@ -101,84 +111,38 @@ std::vector<std::string> read_shipped(const Mapping& m, Service& s) {
     if (!product) return {};
     for (const HookKey& key : hook_keys) {
         if (key.shipped_timeout == Duration{}) continue;
-        if (key.step == Hook::Step::failback && !product->has_failback) continue;
+        if (key.step == Hook::Step::failback && product->standby != Service::Standby::warm) continue;
         Node program = *m.get("use");
         program.text = shipped_directory() / product->name / (std::string(key.name) + ".sh");
-        Hook& hook = s.hooks[key.step] = {.exec = {program.text}, .timeout = key.shipped_timeout};
+        Hook& hook = s.hooks[key.step] = {.exec = {program.text}, .timeout = product->timeout_of(key)};
         read_program(program, hook.exec.front(), m.problems());
     }
+    d.notes.shipped_standby = product->standby;
     std::string sites;
     if (!m.read("sites", sites)) return {};
     return {std::string(product->variable) + "=" + sites};
 }
 
-std::set<std::string> database_targets_of(const Service& s, const Model& model) {
-    std::set<std::string> targets;
-    each_check(*s.stateful, [&](CheckIndex c, bool) {
-        for (const Endpoint& e : s.endpoints)
-            for (const ProbeSpec& p : probe_specs(model, s, e, c))
-                if (p.port != 0) targets.insert(p.target_text());
-    });
-    return targets;
+/// The file that a shipped hook reads.
+std::string settings_file_of(const Hook& hook) {
+    if (!hook.environment.empty()) return hook.environment.front().substr(hook.environment.front().find('=') + 1);
+    return "/etc/fairway/" + std::filesystem::path(hook.exec.front()).parent_path().filename().string() + ".conf";
 }
 
 } // namespace
 
-void read_hooks(const Mapping& service, Service& s, Binding& b) {
+void read_hooks(const Mapping& service, Draft& d, Binding& b) {
+    Service& s = d.service;
     const Node* n = service.get("hooks");
     if (!n) return;
     const Mapping m(*n, "services.*.hooks", b.problems);
-    const std::vector<std::string> environment = read_shipped(m, s);
+    const std::vector<std::string> environment = read_shipped(m, d);
     for (const HookKey& key : hook_keys)
         if (const Node* hook = m.get(key.name)) read_hook(*hook, key.step, s.hooks[key.step], b.problems);
     for (auto& [step, hook] : s.hooks) {
         hook.environment = environment;
         hook.shipped = hook.exec.size() == 1 && hook.exec.front().starts_with(shipped_directory().string());
-    }
-}
-
-void review_hooks(Service& s, const Place& place, Binding& b) {
-    if (!std::holds_alternative<ActivePassive>(s.policy) || s.hooks.empty()) return;
-    const bool automatic = s.failover == Service::Failover::automatic;
-    const auto zone = b.zone_of(s.name);
-    if (zone && b.zones[*zone].name_servers >= 2 && b.model.cluster.name.empty() && !b.model.node.runbook) {
-        s.hooks_run_elsewhere = b.runbook_said;
-        if (automatic && !b.runbook_said)
-            b.problems.error(
-                place, "failover is automatic, and there are several name servers without a `cluster`. "
-                       "Each of them would run the hooks. Link two name servers with `cluster.pair`, set "
-                       "`node: {runbook: true}` on exactly one and `node: {runbook: false}` on the others, "
-                       "or set `failover: approval`");
-    }
-    const auto fence = s.hooks.find(Hook::Step::fence);
-    const bool fenced = fence != s.hooks.end() && fence->second.required;
-    if (automatic && s.stateful && s.hooks.contains(Hook::Step::promote) && !fenced)
-        b.problems.warning(
-            place, "failover is automatic, but no required `fence` hook stops the old primary. If it is "
-                   "only unreachable, the promotion causes a split brain. Add a required `fence`, or "
-                   "set `failover: approval`");
-}
-
-void review_sites_files(Binding& b) {
-    std::map<std::string, std::size_t> first; // by the program and the settings of `promote`
-    for (std::size_t i = 0; i < b.model.services.size(); ++i) {
-        const Service& s = b.model.services[i];
-        const auto promote = s.hooks.find(Hook::Step::promote);
-        if (!b.services[i].usable || !s.stateful || promote == s.hooks.end()) continue;
-        const Hook& hook = promote->second;
-        if (!hook.shipped) continue;
-        const auto [known, fresh] = first.emplace(hook.exec.front() + listed(hook.environment), i);
-        const Service& other = b.model.services[known->second];
-        if (fresh || (!s.database.empty() && s.database == other.database)) continue;
-        const auto own = database_targets_of(s, b.model), theirs = database_targets_of(other, b.model);
-        if (own.empty() || std::ranges::any_of(own, [&](const std::string& t) { return theirs.contains(t); }))
-            continue;
-        b.problems.warning(
-            b.services[i].name,
-            s.title() + " and " + other.title() +
-                " probe different databases, but their hooks read the same settings file and would "
-                "fence the same servers. Give each its own `hooks.sites`, or the same `database` "
-                "if it is one database");
+        if (step == Hook::Step::promote && hook.shipped) d.notes.settings_file = settings_file_of(hook);
     }
 }
 

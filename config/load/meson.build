@@ -3,7 +3,7 @@ schema_lib = static_library('config_schema', 'schema.cpp', 'schema_name_server.c
 config_load_lib = static_library('config_load',
   'alerts.cpp', 'binding.cpp', 'check_kinds.cpp', 'checks.cpp', 'clients/clients.cpp', 'clients/countries.cpp', 'clients/country_centers.cpp', 'clients/client_classes.cpp', 'datacenters.cpp', 'document.cpp', 'zones/dotted_names.cpp', 'endpoints.cpp', 'examples.cpp', 'expression.cpp', 'families.cpp', 'files.cpp', 'zones/generate.cpp', 'zones/generic_rdata.cpp', 'clients/geoip.cpp', 'groups.cpp', 'idna.cpp', 'clients/latency_map.cpp',
   'load.cpp', 'mapping.cpp', 'name_server.cpp', 'node.cpp', 'policy.cpp', 'programs.cpp', 'zones/rdata.cpp', 'zones/record_text.cpp', 'review.cpp', 'blind_spots.cpp', 'rules.cpp', 'zones/service_binding.cpp', 'services.cpp',
-  'settings.cpp', 'stateful_kinds_http.cpp', 'stateful_kinds_wire.cpp', 'shedding.cpp', 'switching.cpp', 'hooks.cpp', 'time_zone.cpp', 'values.cpp', 'yaml.cpp', 'zones/zone_builder.cpp', 'zones/zone_file.cpp', 'zones/zone_lines.cpp',
+  'settings.cpp', 'stateful_kinds_http.cpp', 'stateful_kinds_wire.cpp', 'shedding.cpp', 'switching.cpp', 'hooks.cpp', 'standbys.cpp', 'unsafe_settings.cpp', 'time_zone.cpp', 'values.cpp', 'yaml.cpp', 'zones/zone_builder.cpp', 'zones/zone_file.cpp', 'zones/zone_lines.cpp',
   'clients/whom.cpp', 'writing.cpp', 'zones/zones.cpp', 'secret_file.cpp', 'text_file.cpp', 'user.cpp', 'cluster.cpp', 'zones/key_file.cpp', 'zones/transfer.cpp',
   'kubernetes/kubeconfig.cpp', 'kubernetes/kubernetes.cpp', 'kubernetes/heard.cpp', 'kubernetes/joined.cpp', 'kubernetes/joined_services.cpp', 'answer_limits.cpp', 'check_conflicts.cpp', 'check_keys.cpp',
   'zones/acme.cpp', 'zones/key_records.cpp', 'zones/wildcards.cpp',

@@ -2,14 +2,16 @@
 #include "config/load/blind_spots.hpp"
 #include "config/load/draft.hpp"
 #include "config/load/groups.hpp"
-#include "config/load/hooks.hpp"
 #include "config/load/probe_demand.hpp"
+#include "config/load/standbys.hpp"
+#include "config/load/unsafe_settings.hpp"
 #include "config/probe_spec.hpp"
 #include "config/secondary_limits.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <utility>
 
 namespace fairway::load {
 namespace {
@@ -63,33 +65,17 @@ void objectives_are_possible(const Service& s, const ServiceNotes& notes, Bindin
                 const CheckTiming& t = b.model.checks[c]->timing;
                 detection = std::max(detection, t.interval + t.fall * t.timeout + (t.fall - 1) * t.retest);
             });
-    if (std::max(detection, s.failover_after) + s.ttl.max > *s.objectives.rto)
+    const Duration after = s.failover_after.value_or(s.default_failover_delay());
+    if (std::max(detection, after) + s.ttl.max > *s.objectives.rto)
         b.problems.warning(notes.name, "an `rto` of " + to_string(*s.objectives.rto) +
                                            " is less than " +
-                                           (s.failover_after > detection ? "`failover.after` ("
+                                           (after > detection ? "`failover.after` ("
                                                                          : "the time to detect an unreachable site (") +
-                                           to_string(std::max(detection, s.failover_after)) + ") plus the TTL (" + to_string(s.ttl.max) +
+                                           to_string(std::max(detection, after)) + ") plus the TTL (" + to_string(s.ttl.max) +
                                            ")");
     if (failure_domains(s, b.model) < 2)
         b.problems.warning(notes.name,
                            "there is an `rto`, but only one failure domain. So nothing could take over");
-}
-
-/// L15: of silence alone nobody can tell whether the site or this node is cut off.
-void silence_needs_a_witness(const Service& s, const ServiceNotes& notes, Binding& b) {
-    const bool automatic = s.follows_primary() && s.failover == Service::Failover::automatic;
-    if (!automatic || s.hooks_run_elsewhere || b.model.cluster || !b.model.node.datacenter || !b.model.self_doubt.references.empty())
-        return;
-    std::set<DatacenterIndex> foreign;
-    for (const Service& other : b.model.services)
-        for (const Endpoint& e : other.endpoints)
-            if (e.datacenter != *b.model.node.datacenter) foreign.insert(e.datacenter);
-    if (foreign.size() >= 2) return;
-    b.problems.warning(
-        notes.name,
-        "failover is automatic, but this name server checks only one other datacenter. If that one is "
-        "unreachable, the failover needs approval, because a network partition looks the same. "
-        "Add `self_doubt.references`, or a third datacenter");
 }
 
 /// The services that follow a primary, by each database that they probe.
@@ -135,23 +121,6 @@ void databases_are_shared(Binding& b) {
                                                            std::string(advice));
         }
     }
-}
-
-/// Programs and reports may name no role at all, so nothing is known of them beforehand.
-void order_ignores_role(const Service& s, const ServiceNotes& notes, Binding& b) {
-    if (!s.stateful || !std::holds_alternative<ActivePassive>(s.policy) || s.follows_primary() || s.group) return;
-    const Check* blind = nullptr;
-    bool demands_role = false;
-    each_check(*s.stateful, [&](CheckIndex c, bool required) {
-        const Check& check = *b.model.checks[c];
-        const bool opaque = std::holds_alternative<ExecCheck>(check.kind) || std::holds_alternative<PushCheck>(check.kind);
-        demands_role |= required && check.requirements.role;
-        if (required && !opaque && needs_primary(check)) blind = &check;
-    });
-    if (!blind || demands_role) return;
-    b.problems.warning(notes.policy, "the answer does not follow the role of the database, so clients can be sent to a "
-                                     "read-only standby. Add `follow: primary` to the policy. If the service works "
-                                     "beside a standby, set `role: any` in the check " + blind->name);
 }
 
 void negative_ttl(const Service& s, const ServiceNotes& notes, Binding& b) {
@@ -201,25 +170,6 @@ void clients_are_known(Binding& b) {
                                           " knows nothing of clients. Add `clients.latency`, "
                                           "`clients.networks` or `clients.geoip`");
     }
-}
-
-/// L4: who can tell a dead datacenter from a cut line.
-void self_doubt(Binding& b) {
-    if (!b.model.self_doubt.references.empty() || b.model.datacenters.empty() || b.model.cluster) return;
-    const std::size_t all = b.model.datacenters.size();
-    const std::size_t foreign = all - b.model.node.datacenter.has_value();
-    const Place place = b.node_datacenter.line ? b.node_datacenter : Place{b.file};
-    if (foreign == 1)
-        b.problems.warning(
-            place,
-            "this name server checks only one other datacenter, and has no `self_doubt.references`. If that "
-            "datacenter is unreachable, Fairway removes it from the answers, although this name server may "
-            "be the isolated one");
-    else if (b.model.node.datacenter && all >= 3)
-        b.problems.warning(
-            place, "this name server is in one of " + std::to_string(all) +
-                       " datacenters, and has no `self_doubt.references`. "
-                       "It cannot distinguish its own isolation from the loss of all other datacenters");
 }
 
 /// L4: a reference that fails with a datacenter makes its loss look like a fault of this name server.
@@ -272,10 +222,15 @@ std::optional<DatacenterIndex> located(const IpAddress& a, const Model& m) {
     return found.size() == 1 ? std::optional(*found.begin()) : std::nullopt;
 }
 
-void note_unlinked_servers(Service& s, const Binding& b) {
+/// Outside a cluster, `node.runbook` says whether this is the only Fairway. Without that key, the other name
+/// servers of a zone with `transfer` are taken for its secondaries.
+void note_unlinked_servers(Service& s, const ServiceNotes& notes, Binding& b) {
     const auto zone = b.zone_of(s.name);
-    s.has_unlinked_servers =
-        zone && b.zones[*zone].name_servers >= 2 && !b.model.cluster && !b.model.zones[*zone].transfer.on();
+    if (!zone || b.zones[*zone].name_servers < 2 || b.model.cluster || b.model.node.runbook) return;
+    s.has_unlinked_servers = !b.model.zones[*zone].transfer.on();
+    if (s.has_unlinked_servers || !b.runbook_said || s.hooks.empty()) return;
+    if (std::exchange(s.failover, Service::Failover::approval) != Service::Failover::approval)
+        b.problems.warning(notes.failover, "`failover` has no effect: with `node.runbook: false`, hooks need approval");
 }
 
 void spread_of_name_servers(std::size_t z, Binding& b) {
@@ -394,31 +349,13 @@ void review_secondaries(std::size_t z, Binding& b) {
     }
 }
 
-/// L16a: the switch of any service moves the database, and a restore must not begin without approval.
-void standbys_agree(Binding& b) {
-    if (std::ranges::none_of(b.model.services, &Service::has_cold_standbys)) return;
-    std::map<std::string, std::size_t> first; // by the name of the database, or by what is probed
-    for (std::size_t i = 0; i < b.model.services.size(); ++i) {
-        const Service& s = b.model.services[i];
-        if (!s.stateful || !s.follows_primary()) continue;
-        const Service* other = nullptr;
-        const auto uses = [&](const std::string& key) {
-            const Service& known = b.model.services[first.emplace(key, i).first->second];
-            if (known.standby != s.standby) other = &known;
-        };
-        if (!s.database.empty()) uses(" " + s.database);
-        each_check(*s.stateful, [&](CheckIndex c, bool) {
-            for (const Endpoint& e : s.endpoints)
-                for (const ProbeSpec& p : probe_specs(b.model, s, e, c))
-                    uses(p.target_text() + (p.port == 0 ? " " + p.check->name : ""));
-        });
-        if (other)
-            b.problems.error(b.services[i].name, s.title() + " and " + other->title() +
-                                                     " use the same database, so they need the same `standby`");
-    }
-}
-
 } // namespace
+
+void settle_services(Binding& b) {
+    settle_standbys(b);
+    for (std::size_t i = 0; i < b.services.size(); ++i) note_unlinked_servers(b.model.services[i], b.services[i], b);
+    review_unsafe_services(b);
+}
 
 void review_services(Binding& b) {
     for (std::size_t i = 0; i < b.model.services.size(); ++i) {
@@ -431,29 +368,24 @@ void review_services(Binding& b) {
         servfail_is_cached(s, b.services[i], b);
         families_are_everywhere(s, b.services[i], b);
         sites_are_apart(s, b.services[i], b);
-        note_unlinked_servers(b.model.services[i], b);
-        review_hooks(b.model.services[i], b.services[i].name, b);
-        silence_needs_a_witness(s, b.services[i], b);
-        order_ignores_role(s, b.services[i], b);
         review_cluster(b, s, b.services[i].name);
     }
 }
 
 void review(Binding& b) {
     b.dotted.report(b.model, b.problems);
+    settle_services(b);
     review_services(b);
     if (b.node_witness && !b.model.cluster)
         b.problems.error(b.node_role, "a witness only votes, so it needs a `cluster`");
     cname_stands_alone(b);
     clients_are_known(b);
     review_locations(b);
-    self_doubt(b);
+    review_missing_references(b);
     references_are_outside(b);
     all_down_needs_references(b);
     review_answer_limits(b);
     databases_are_shared(b);
-    standbys_agree(b);
-    review_sites_files(b);
     review_probe_demand(b);
     review_external_dns(b);
     review_lone_pod(b);

@@ -18,16 +18,17 @@ constexpr Key name_server_keys[] = {
     {"node.name", text, "the host name",
      "The name of this name server in logs, in metrics and in the cluster. Without it, a node whose host "
      "name is not in `cluster.nodes` is the one node that its certificate names."},
-    {"node.datacenter", text, "none of the datacenters", "The datacenter in which this name server runs."},
+    {"node.datacenter", text, "none of the datacenters",
+     "The datacenter in which this name server runs. It requires `self_doubt.references`, except in a cluster "
+     "of three locations."},
     Key{"node.role", word, "full",
         "A `witness` probes targets and votes, but serves no DNS. In a cluster, the role must match the one "
         "in `cluster.nodes`."}
         .one_of("full | witness"),
     {"node.runbook", boolean, "false",
-     "Designates the name server that runs the hooks if there are several. Set it to true on exactly one, "
-     "and to false on the others, which then start no failover automatically. With "
-     "`cluster.etcd` it is not needed: it defaults to true on every node except witnesses. A pair "
-     "(`cluster.pair`) excludes it."},
+     "Outside a cluster, true declares that this is the only Fairway, although the zone lists several name "
+     "servers. In a cluster without etcd, it designates the one node that runs the hooks. With `cluster.etcd` "
+     "it defaults to true on every node except witnesses. A pair (`cluster.pair`) excludes it."},
 
     {"cluster", mapping, "",
      "Joins several name servers into a cluster that votes on health. This section must be identical on all "

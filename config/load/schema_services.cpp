@@ -119,13 +119,15 @@ constexpr Key services_keys[] = {
      "The fallback addresses that are returned when no healthy datacenter is in rotation."},
     {"services.*.on_all_down.static.[]", address, "", "A fallback address."},
     {"services.*.failover", mapping, "", "What happens when a datacenter fails. A single word sets `mode`."},
-    Key{"services.*.failover.mode", word, "`automatic`; with `stateful` checks `approval`",
-        "`active_passive`: whether the service fails over automatically, or waits for `fairwayctl approve`."}
+    Key{"services.*.failover.mode", word, "`automatic`; with `stateful` checks or a `promote` hook `approval`",
+        "`active_passive`: whether the service fails over automatically, or waits for `fairwayctl approve`. "
+        "Beside a `promote` hook, `automatic` requires a `fence` hook. With `follow: primary` it also requires an "
+        "`application` check, and `max_lag` if the database reports a lag."}
         .one_of("automatic | auto | approval"),
-    Key{"services.*.failover.after", duration, "0s",
+    Key{"services.*.failover.after", duration, "30s",
         "With `follow: primary`: how long a datacenter must have been lost before the automatic failover "
         "starts, counted from its first failed probes. A shorter interruption then fences nothing. The "
-        "services of one database use the longest value. 30s is recommended."}
+        "services of one database use the longest value that any of them sets."}
         .within(0, 120),
     Key{"services.*.failover.lost_share", word,
         "`next` for active_passive, latency and geo, otherwise `spread`",
@@ -135,10 +137,9 @@ constexpr Key services_keys[] = {
     {"services.*.failback", mapping, "",
      "`active_passive` without `follow`: how the service returns to a preferred datacenter that has "
      "recovered. A single word sets `mode`."},
-    Key{"services.*.failback.mode", word, "`delayed`; with `stateful` checks `manual`",
+    Key{"services.*.failback.mode", word, "`delayed`; with `stateful` checks or a `promote` hook `manual`",
         "`auto` or `automatic` fails back immediately, `delayed` waits for the time in `after`, and `manual` "
-        "waits for "
-        "`fairwayctl failback`."}
+        "waits for `fairwayctl failback`. A `promote` hook requires `manual`."}
         .one_of("auto | automatic | delayed | manual"),
     Key{"services.*.failback.after", duration, "300s",
         "With `mode: delayed`: how long the preferred datacenter must be continuously healthy before the "
@@ -158,7 +159,8 @@ constexpr Key services_keys[] = {
     {"services.*.standby", mapping, "",
      "With `follow: primary`: what runs in the datacenters that do not have the primary. A single word sets "
      "`mode`."},
-    Key{"services.*.standby.mode", word, "warm",
+    Key{"services.*.standby.mode", word,
+        "`warm`; with the hooks of `rbd` `cold`, and with those of `postgresql-backup` `backup`",
         "`warm`: the application and a standby database run. `cold`: they may be down until the hooks start "
         "them, and only the stateful checks with `max_lag` must pass. `backup`: as `cold`, but `promote` "
         "restores a backup, so every failover needs approval."}
@@ -174,8 +176,8 @@ constexpr Key services_keys[] = {
      "The programs or URLs that perform a failover or switchover of the database."},
     Key{"services.*.hooks.use", word, "",
         "Selects the shipped hooks of a product: `preflight`, `fence`, `promote`, `unfence`, `rejoin` and "
-        "`failback`, with their timeouts. A hook that is listed beside it overrides the settings that it "
-        "names. `rbd` and `postgresql-backup` need no `failback`."}
+        "`failback`, with their timeouts and the product's `standby`. A hook that is listed beside it overrides the "
+        "settings that it names. `rbd` and `postgresql-backup` need no `failback`."}
         .one_of("postgresql | patroni | mysql | rbd | postgresql-backup"),
     {"services.*.hooks.sites", path, "/etc/fairway/PRODUCT.conf",
      "With `use`: the file that describes the database servers to the shipped hooks. Each database needs its "

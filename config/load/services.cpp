@@ -154,6 +154,7 @@ bool read_service(const Name& name, const Node::Member& member, Binding& b) {
     read_policy(m, d, b);
     review_load(m, d);
     read_switching(m, d, b);
+    d.notes.checks_usable = d.checks_usable;
     b.model.services.push_back(std::move(s));
     b.services.push_back(std::move(d.notes));
     return d.checks_usable;

@@ -1,14 +1,15 @@
 // failover, failback, on_all_down and on_no_primary of a service, with the defaults of L12 and L14.
 #include "config/load/draft.hpp"
 #include "config/load/hooks.hpp"
-
-#include <algorithm>
-#include <utility>
+#include "config/load/standbys.hpp"
 
 namespace fairway::load {
 namespace {
 
 bool has_order(const Service& s) { return std::holds_alternative<ActivePassive>(s.policy); }
+
+/// A move leaves data behind, so an operator decides on it by default.
+bool has_data(const Service& s) { return s.stateful || s.hooks.contains(Hook::Step::promote); }
 
 void no_effect(const Mapping& m, std::string_view key, std::string_view why) {
     if (m.has(key))
@@ -29,20 +30,22 @@ void read_lost_share(const Mapping& m, Service& s) {
 
 void read_failover(const Mapping& service, Draft& d) {
     Service& s = d.service;
-    s.failover = s.stateful ? Service::Failover::approval : Service::Failover::automatic;
+    s.failover = has_data(s) ? Service::Failover::approval : Service::Failover::automatic;
+    s.guarded = has_order(s) && s.hooks.contains(Hook::Step::promote);
+    d.notes.failover = service.has("failover") ? service.place_of("failover") : d.notes.name;
     const auto m = service.section("failover", "mode");
     if (!m) return;
     const bool said = m->choose("mode", s.failover,
                                 {{"automatic", Service::Failover::automatic},
                                  {"auto", Service::Failover::automatic},
                                  {"approval", Service::Failover::approval}});
-    s.guarded = said && s.failover == Service::Failover::approval;
+    if (said) s.guarded = s.failover == Service::Failover::approval;
     const bool delays = m->read("after", s.failover_after);
     if (!d.notes.usable) return;
     read_lost_share(*m, s);
     if (delays && !s.follows_primary()) {
         no_effect(*m, "after", "only a service with `follow: primary` waits");
-        s.failover_after = {};
+        s.failover_after.reset();
     }
     if (!has_order(s))
         no_effect(*m, "mode",
@@ -51,7 +54,8 @@ void read_failover(const Mapping& service, Draft& d) {
 
 void read_failback(const Mapping& service, Draft& d, Binding& b) {
     Service& s = d.service;
-    s.failback = s.stateful ? Service::Failback::manual : Service::Failback::delayed;
+    s.failback = has_data(s) ? Service::Failback::manual : Service::Failback::delayed;
+    d.notes.failback = service.has("failback") ? service.place_of("failback") : d.notes.name;
     const Node* n = service.get("failback");
     if (!n) return;
     const Mapping m(*n, "services.*.failback", b.problems, "mode");
@@ -103,74 +107,17 @@ void read_no_primary(const Mapping& service, Draft& d) {
         no_effect(service, key, "this service does not follow a primary");
 }
 
-/// Whether a stateful check has `max_lag`. That of a backup need not be required.
-bool limits_lag(const Service& s, const Model& model) {
-    bool limited = false;
-    each_check(*s.stateful, [&](CheckIndex c, bool required) {
-        limited |=
-            (required || s.standby == Service::Standby::backup) && model.checks[c]->requirements.max_lag;
-    });
-    return limited;
-}
-
-void read_standby(const Mapping& service, Draft& d, Binding& b) {
-    using enum Service::Standby;
-    Service& s = d.service;
-    const auto m = service.section("standby", "mode");
-    if (!m) return;
-    m->choose("mode", s.standby, {{"warm", warm}, {"cold", cold}, {"backup", backup}});
-    m->read("start_timeout", s.start_timeout);
-    if (!s.has_cold_standbys()) return no_effect(*m, "start_timeout", "a warm standby runs already");
-    if (!d.notes.usable || !d.checks_usable) return;
-    const Place place = service.place_of("standby");
-    if (!s.follows_primary() || !s.stateful)
-        return b.problems.error(place,
-                                "a cold standby needs `policy: {type: active_passive, follow: primary}`");
-    if (s.on_no_primary == Service::OnNoPrimary::standby)
-        b.problems.error(service.place_of("on_no_primary"),
-                         "`on_no_primary` cannot be standby: a cold standby serves no clients");
-    if (!limits_lag(s, b.model))
-        b.problems.warning(place, "no stateful check has `max_lag`, so nothing verifies the data of a cold "
-                                  "standby. Set it on the check that reports the lag or the backup's age");
-    if (s.standby == backup &&
-        std::exchange(s.failover, Service::Failover::approval) != Service::Failover::approval)
-        no_effect(service, "failover", "a restore always needs approval");
-}
-
-/// Without a limit the data loss of a failover is unknown, unless the database reports synchronous
-/// replication.
-void warn_of_unlimited_lag(const Mapping& service, const Draft& d, Binding& b) {
-    const Service& s = d.service;
-    if (!d.notes.usable || !d.checks_usable || !s.stateful || !s.follows_primary() || s.has_cold_standbys() ||
-        s.failover != Service::Failover::automatic || !s.hooks.contains(Hook::Step::promote))
-        return;
-    bool reports_lag = false;
-    each_check(*s.stateful,
-               [&](CheckIndex c, bool) { reports_lag |= reports_of(b.model.checks[c]->kind).lag; });
-    if (reports_lag && !limits_lag(s, b.model))
-        b.problems.warning(
-            service.place_of("failover"),
-            "automatic failover is never ready with asynchronous replication, because no stateful check has "
-            "`max_lag`. Set it to the data loss that is acceptable");
-}
-
 } // namespace
 
 void read_switching(const Mapping& service, Draft& d, Binding& b) {
+    read_hooks(service, d, b);
     read_failover(service, d);
     read_failback(service, d, b);
     read_on_all_down(service, d, b);
     read_no_primary(service, d);
     read_standby(service, d, b);
-    read_hooks(service, d.service, b);
-    warn_of_unlimited_lag(service, d, b);
     if (d.notes.usable && !has_order(d.service))
         no_effect(service, "hooks", "only active_passive has a runbook");
-    else if (d.notes.usable && !d.service.follows_primary() &&
-             d.service.hooks.contains(Hook::Step::promote) && d.service.failback != Service::Failback::manual)
-        b.problems.warning(service.place_of("hooks"),
-                           "an automatic failback runs no hook, so it returns clients to a site that was "
-                           "fenced and not promoted again. Set `failback: manual`");
     service.read("database", d.service.database);
     if (!service.has("stateful")) no_effect(service, "database", "this service has no stateful check");
 }

@@ -417,7 +417,6 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     if (auto ways = ways_on(w, danger); ways.size() > 1) stake.choices = std::move(ways);
     const auto silence = std::ranges::find(danger.blockers, BlockerId::unobserved_writes, &Blocker::id);
     if (silence != danger.blockers.end()) stake.unobserved = silence->text;
-    stake.runs_elsewhere = c.service.hooks_run_elsewhere;
     // Once the old database is stopped, there is nothing left to accept.
     stake.command =
         stake.first.empty() ? to_string(danger.approval(w.id)) : command_text(Approve{w.id}, s, c);

@@ -74,7 +74,6 @@ void add_first_acts(std::string& text, const Incident& i, AffectedServices affec
         if (s->unconfirmed && s->running && !s->running->requested())
             acts.insert("check from another network whether " + s->running->from +
                         " still serves clients, and approve only if it does not");
-        if (s->stake->runs_elsewhere) acts.insert("check that the name server that runs the hooks is down");
     }
     constexpr std::size_t most_named = 3;
     std::size_t named = 0;

@@ -90,7 +90,6 @@ struct Stake {
     std::string loss;    ///< what could be lost, in sentences
     std::string first;   ///< what to do before: "stop the database in east"; empty: nothing
     std::string command; ///< that lets it go on
-    bool runs_elsewhere = false; ///< it must be approved here only if the node that runs the hooks is down
     std::vector<Offer> choices{}; ///< where the operator has to choose between several commands
     std::string unobserved{};     ///< the part of `loss` about a primary that may have gone on writing (L16)
     std::string restart{}; ///< how to start the primary that an automatic failover has stopped

@@ -46,7 +46,7 @@ inline const std::string follow =
     "policy: {type: active_passive, follow: primary}\napplication: web\nstateful: db\n";
 inline const std::string hooks =
     "hooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: [/srv/promote], timeout: 30s}}\n";
-inline const std::string automatic = follow + "failover: automatic\n" + hooks;
+inline const std::string automatic = follow + "failover: {mode: automatic, after: 0s}\n" + hooks;
 inline const std::string by_approval = follow + "failover: approval\n" + hooks;
 /// No database.
 inline const std::string weighted = "policy: weighted\napplication: web\n";

@@ -1,6 +1,7 @@
 #include "config/load/load.hpp"
 #include "tests/sim/story.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <stdexcept>
@@ -35,10 +36,15 @@ class File {
 ModelPtr load_story(std::string_view yaml, std::shared_ptr<load::Source>* source) {
     bool has_zone = yaml.starts_with("zones:") || yaml.find("\nzones:") != yaml.npos;
     File file(has_zone ? std::string(yaml) : std::string(one_zone).append(yaml));
-    Diagnostics problems;
+    Diagnostics problems(Diagnostics::Faults::leave_out);
     const std::vector<Join> none;
     auto model = load::load(file.path(), problems, nullptr, nullptr, source, &none);
-    if (!model) throw std::invalid_argument(problems.to_string());
+    // A start loads an unsafe file. Only the lack of references leaves its services as they are written.
+    const auto is_unexpected = [&](const Diagnostic& d) {
+        if (d.severity != Diagnostic::Severity::unsafe) return d.severity != Diagnostic::Severity::warning;
+        return yaml.find(unsafe_file) == yaml.npos && d.message.find("self_doubt") == std::string::npos;
+    };
+    if (std::ranges::any_of(problems.all(), is_unexpected)) throw std::invalid_argument(problems.to_string());
     return model;
 }
 

@@ -198,6 +198,9 @@ class Story {
 /// take what follows it for a part of its last word. Empty: nothing.
 std::string no_copy(const std::string& text);
 
+/// Part of a file that only a start would load, and whose services it restricts.
+inline const std::string unsafe_file = "# unsafe\n";
+
 /// The model of a story's YAML. Throws with every problem if it has one.
 ModelPtr load_story(std::string_view yaml, std::shared_ptr<load::Source>* source = nullptr);
 

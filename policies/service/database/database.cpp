@@ -95,8 +95,7 @@ void Databases::regroup(const Model& model, const Binding& binding) {
     std::map<std::string_view, ServiceIndex> first_of_name;
     for (ServiceIndex s = 0; s < model.services.size(); ++s) {
         all_[s].services.insert(s);
-        if (const Duration after = model.services[s].failover_after; after > 0s)
-            all_[s].delays.emplace(after, s);
+        if (const auto& after = model.services[s].failover_after) all_[s].delays.emplace(*after, s);
         for (const std::uint32_t target : binding.databases[s])
             merge(first_of_target.try_emplace(target, s).first->second, s);
         if (const std::string& name = model.services[s].database; !name.empty())
@@ -150,11 +149,10 @@ std::vector<const ServiceState*> initiators_of(const ServiceState& s, const Serv
 }
 
 Duration failover_delay(const ServiceState& s, const ServiceContext& c) {
-    if (!c.databases || !c.service.follows_primary()) return c.service.failover_after;
-    for (const auto& [after, other] : c.databases->of(s.index).delays)
-        if (after <= c.service.failover_after) break;
-        else if (share_database(s, c, c.all[other])) return after;
-    return c.service.failover_after;
+    if (c.databases && c.service.follows_primary())
+        for (const auto& [after, other] : c.databases->of(s.index).delays)
+            if (other == s.index || share_database(s, c, c.all[other])) return after;
+    return c.service.failover_after.value_or(c.service.default_failover_delay());
 }
 
 std::set<std::string> stateful_targets(const ServiceContext& c, EndpointIndex e) {

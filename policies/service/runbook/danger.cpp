@@ -50,7 +50,7 @@ std::vector<std::string> Danger::data() const {
 std::vector<std::string> Danger::unknown() const {
     using enum BlockerId;
     auto texts = texts_of(blockers, {target_unhealthy, never_passed, old_primary_unseen, unknown_site,
-                                     without_cluster, runs_elsewhere, without_peer});
+                                     without_cluster, without_peer});
     for (const Blocker& b : blockers)
         if (b.flag == Blocker::Flag::while_frozen) texts.push_back(b.text);
     return texts;

@@ -38,7 +38,6 @@ Blockers Gate::ahead() && {
         if (std::ranges::count(all_, unobserved_writes, &Blocker::id) == 0) add_unobserved_writes();
     }
     if (c_.votes && c_.votes->cluster.etcd) check_records();
-    if (!w_.requested() && !w_.approved) check_other_runner();
     return std::move(all_);
 }
 

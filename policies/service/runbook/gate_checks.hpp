@@ -48,7 +48,6 @@ class Gate {
     void check_never_passed();
 
     // gate_cluster.cpp
-    void check_other_runner();
     void check_records();
     void check_lock();
     void check_sole_runner();

@@ -7,15 +7,6 @@
 
 namespace fairway::policies {
 
-/// Without a cluster, nothing shows whether the name server that runs the hooks is running them now.
-void Gate::check_other_runner() {
-    if (!c_.service.hooks_run_elsewhere) return;
-    add(runs_elsewhere, asks,
-        e_.assumed ? "this name server has `runbook: false`. See the status of the one that runs the hooks"
-                   : "another name server runs the hooks. Approve on " + c_.model.node.name +
-                         " only if that one is down");
-}
-
 void Gate::check_records() {
     std::string why = may_run_elsewhere(c_, w_.to);
     if (!why.empty()) add(without_cluster, asks, std::move(why), Flag::without_cluster);

@@ -24,7 +24,6 @@ void Gate::check_start() {
             e_.assumed ? "each failover needs approval (" +
                              std::string(restores() ? "standby: backup)" : "failover: approval)")
                        : w_.to + " can take over, but the failover needs approval");
-    check_other_runner();
     if (e_.assumed) check_standstill();
     else if (c_.votes && hooks && !runs_hooks(s_, c_, *to_, false)) add(no_runner, asks, why_no_runner());
     if (!e_.assumed) check_records(), check_lock(), check_peer();

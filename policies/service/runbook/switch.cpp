@@ -418,8 +418,7 @@ class Stage {
         const SwitchCause cause = application ? SwitchCause::application_down : SwitchCause::primary_gone;
         const Blockers all = at_start(cause, *to, o.person);
         const std::string wait = needs_operator(all);
-        // What looks like a failure here may be a switchover by the name server that runs the hooks.
-        const Instant when = wait.empty() || c_.service.hooks_run_elsewhere ? o.starts : o.asks;
+        const Instant when = wait.empty() ? o.starts : o.asks;
         if (c_.now.mono < when) return due(when);
         const auto is_read = [](const Blocker& b) {
             return !b.look.empty();

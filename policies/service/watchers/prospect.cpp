@@ -33,7 +33,7 @@ std::optional<EndpointIndex> excluded_standby(const ServiceState& s, const Servi
 
 bool fails_over_automatically(const Service& service) {
     return service.follows_primary() && service.hooks.contains(Hook::Step::promote) &&
-           service.failover == Service::Failover::automatic && !service.hooks_run_elsewhere;
+           service.failover == Service::Failover::automatic;
 }
 
 const Override* override_against_failover(const ServiceState& s, const ServiceContext& c) {

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 namespace {
 
 const std::string with_preflight =
-    follow + "failover: automatic\nhooks: {preflight: {exec: [/srv/preflight], timeout: 10m}, "
+    follow + "failover: {mode: automatic, after: 0s}\nhooks: {preflight: {exec: [/srv/preflight], timeout: 10m}, "
              "fence: {exec: [/srv/fence], timeout: 300s}, promote: {exec: [/srv/promote]}}\n";
 const std::string one_service = sites(2, {{"shop", with_preflight}}, with_references);
 const std::vector<Stands> two_nodes{{"ns1", "east"}, {"ns2", "west"}};

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 namespace {
 
 const std::string all_hooks =
-    follow + "failover: automatic\nhooks: {fence: {exec: [/srv/fence]}, unfence: {exec: [/srv/unfence]}, "
+    follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence]}, unfence: {exec: [/srv/unfence]}, "
              "promote: {exec: [/srv/promote, \"it's\"]}, rejoin: {exec: [/srv/rejoin]}}\n";
 const Program late_failure{.failure = "exit status 1: no worker responds", .fails_late = true};
 

@@ -24,7 +24,7 @@ const std::string shop = "shop.gtm.example.com", web_east = "10.1.0.1:8080";
 const std::string manual = ordered("east, west, eu") + "failback: manual\n";
 const std::string all_hooks =
     follow +
-    "failover: automatic\n"
+    "failover: {mode: automatic, after: 0s}\n"
     "hooks: {prepare: {exec: [/srv/prepare], timeout: 10s}, fence: {exec: [/srv/fence], timeout: 10s}, "
     "promote: {exec: [/srv/promote], timeout: 10s}, rejoin: {exec: [/srv/rejoin], timeout: 10s}}\n";
 

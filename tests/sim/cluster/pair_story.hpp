@@ -8,7 +8,7 @@
 namespace fairway::sim {
 
 inline const std::string pair_service =
-    follow + "failover: automatic\n" +
+    follow + "failover: {mode: automatic, after: 0s}\n" +
     "hooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: [/srv/promote], timeout: 30s}, "
     "unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin], timeout: 2m}}\n";
 

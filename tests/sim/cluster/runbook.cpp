@@ -80,7 +80,7 @@ TEST_CASE("L18, L28: the old primary is brought back, though the node that was t
         "[/srv/promote], timeout: 30s}, rejoin: {exec: [/srv/rejoin], timeout: 30s}}\n";
     for (const bool returns : {false, true}) {
         CAPTURE(returns);
-        ClusterStory s{sites(3, {{"shop", follow + "failover: automatic\n" + rejoins}}), three_nodes,
+        ClusterStory s{sites(3, {{"shop", follow + "failover: {mode: automatic, after: 0s}\n" + rejoins}}), three_nodes,
                        with_etcd};
         s.runs(1min);
         s.kill("east");
@@ -277,7 +277,7 @@ TEST_CASE("G6: failover is not ready while one node would not follow it, and sti
     using fairway::policies::Override, fairway::policies::SetOverride;
     const std::string keys =
         follow +
-        "failover: automatic\nhooks: {fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}}\n";
+        "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}}\n";
     const std::vector<Stands> three{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
     ClusterStory s{sites(3, {{"shop", keys}}), three, with_etcd};
     s.runs(1min);
@@ -299,7 +299,7 @@ TEST_CASE("G6: failover is not ready while one node would not follow it, and sti
 
 TEST_CASE("L28: a failed or lost rejoin is an alarm on every node, and any node runs it again") {
     const std::vector<Stands> three{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
-    const std::string keys = follow + "failover: automatic\nhooks: {fence: {exec: [/srv/fence]}, "
+    const std::string keys = follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence]}, "
                                       "promote: {exec: [/srv/promote]}, rejoin: {exec: [/srv/rejoin]}}\n";
     const std::string name = "shop.gtm.example.com";
     ClusterStory s{sites(3, {{"shop", keys}}), three, with_etcd};
@@ -345,7 +345,7 @@ using Step = fairway::Hook::Step;
 
 /// With the timeouts of the shipped hooks.
 const std::string long_hooks =
-    follow + "failover: automatic\nhooks: {fence: {exec: [/srv/fence], timeout: 60s}, "
+    follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], timeout: 60s}, "
              "promote: {exec: [/srv/promote], timeout: 120s}, rejoin: {exec: [/srv/rejoin], timeout: 600s}, "
              "failback: {exec: [/srv/failback], timeout: 600s}}\n";
 

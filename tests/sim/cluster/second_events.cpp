@@ -306,7 +306,7 @@ TEST_CASE("G6: a switch that waits for another service's application leaves fail
     ClusterStory s{
         sites(2, {{"shop", automatic}}, with_references) +
             "  www.gtm.example.com: {policy: {type: active_passive, follow: primary}, application: web, "
-            "stateful: db, failover: automatic, " +
+            "stateful: db, failover: {mode: automatic, after: 0s}, " +
             hooks.substr(0, hooks.size() - 1) +
             ", endpoints: {east: {addresses: [10.1.0.2], stateful: [10.1.0.1]}, "
             "west: {addresses: [10.2.0.2], stateful: [10.2.0.1]}}}\n",

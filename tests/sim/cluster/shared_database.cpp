@@ -183,7 +183,7 @@ TEST_CASE("L15a: no approval is requested for a failover that is due to start au
 TEST_CASE("L15a: a failed preflight withdraws the readiness of every service") {
     for (const bool shipped : {true, false}) {
         CAPTURE(shipped);
-        Drill s{both(follow + "failover: automatic\nhooks: {use: postgresql" +
+        Drill s{both(follow + "failover: {mode: automatic, after: 0s}\nhooks: {use: postgresql" +
                      (shipped ? "" : ", preflight: {exec: [/srv/preflight]}") + "}\n")};
         s.runs(70s);
         CHECK(s.runbook().runs().size() == (shipped ? 1 : 2));

@@ -7,12 +7,12 @@
 namespace fairway::sim {
 
 inline std::string shipped_service(const std::string& failover) {
-    return follow + "failover: " + failover + "\n" +
+    return follow + "failover: " + (failover == "automatic" ? "{mode: automatic, after: 0s}" : failover) + "\n" +
            "hooks: {fence: {exec: [/srv/fence], timeout: 60s}, promote: {exec: [/srv/promote], timeout: "
            "30s}, "
            "unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin], timeout: 2m}}\n";
 }
-inline const std::string after_30s = "{mode: automatic, after: 30s}";
+inline const std::string after_30s = "{mode: automatic}"; // the default of `after`
 
 class ThreeLocations : public ClusterStory {
   public:

@@ -38,7 +38,7 @@ void comes_out_the_same(const Tale& tale) {
 
 const std::string planned =
     "policy: {type: active_passive, follow: primary}\napplication: web\nstateful: db\n"
-    "failover: automatic\nttl: {min: 5s, max: 30s}\n" +
+    "failover: {mode: automatic, after: 0s}\nttl: {min: 5s, max: 30s}\n" +
     hooks;
 
 } // namespace

@@ -9,11 +9,11 @@ namespace {
 
 /// The 20 s of the prepare hook let a scenario change the world between the start of a switch and its fence.
 const std::string with_prepare =
-    follow + "failover: automatic\nno_primary_hold: 10s\n"
+    follow + "failover: {mode: automatic, after: 0s}\nno_primary_hold: 10s\n"
              "hooks: {prepare: {exec: [/srv/prepare], timeout: 1m}, fence: {exec: [/srv/fence]}, "
              "promote: {exec: [/srv/promote]}}\n";
 const std::string with_recovery = follow +
-                                  "failover: automatic\nno_primary_hold: 10s\n"
+                                  "failover: {mode: automatic, after: 0s}\nno_primary_hold: 10s\n"
                                   "hooks: {fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}, "
                                   "unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin]}}\n";
 

@@ -16,7 +16,7 @@ Sight too_many_requests() {
 
 const std::string vault_east = "10.1.0.1:8200", web_east = "10.1.0.1:8080";
 const std::string with_vault = "stateful: {type: http, port: 8200, status: 200}\n";
-const std::string by_order = ordered("east, west") + "failover: automatic\n" + with_vault;
+const std::string by_order = ordered("east, west") + "failover: {mode: automatic, after: 0s}\n" + with_vault;
 const std::string notifying = "hooks: {after_failover: {exec: [/srv/notify]}}\n";
 
 } // namespace

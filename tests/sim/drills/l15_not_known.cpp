@@ -36,7 +36,7 @@ struct Reporting : Drill {
         : Drill(with_reports +
                 "    policy: {type: active_passive, follow: primary}\n    application: web\n    stateful: "
                 "says\n"
-                "    failover: automatic\n    hooks: {fence: {exec: [/srv/fence]}, promote: {exec: "
+                "    failover: {mode: automatic, after: 0s}\n    hooks: {fence: {exec: [/srv/fence]}, promote: {exec: "
                 "[/srv/promote]}}\n" +
                 more + "    endpoints: {east: {addresses: [10.1.0.1]}, west: {addresses: [10.2.0.1]}}\n") {
         start();
@@ -100,7 +100,7 @@ TEST_CASE("L1a, L15: a missing report counts as silence once nothing else answer
 }
 
 TEST_CASE("L15: a switch whose reason turns out to be unknown ends before the fence, and a person can act") {
-    Drill s{sites(2, {{"shop", follow + "failover: automatic\n"
+    Drill s{sites(2, {{"shop", follow + "failover: {mode: automatic, after: 0s}\n"
                                         "hooks: {prepare: {exec: [/srv/scale], timeout: 120s}, "
                                         "fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}}\n"}})};
     s.program(Hook::Step::prepare).takes = 30s;
@@ -180,7 +180,7 @@ TEST_CASE(
 }
 
 TEST_CASE("L15: a service that keeps its place has the same patience before its runbook touches data") {
-    const std::string keeps = ordered("east, west") + "stateful: db\nfailover: automatic\n" + hooks;
+    const std::string keeps = ordered("east, west") + "stateful: db\nfailover: {mode: automatic, after: 0s}\n" + hooks;
     Drill s{sites(2, {{"shop", keeps}})};
     s.runs(1min);
     const auto begun = s.now();

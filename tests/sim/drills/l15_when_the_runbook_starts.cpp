@@ -73,7 +73,7 @@ TEST_CASE("L15: while nothing can be stored no switch starts by itself; once it 
 
 TEST_CASE("L15: where only the database is looked at, its refusal says that the site lives") {
     Drill s{sites(
-        2, {{"shop", "policy: {type: active_passive, follow: primary}\nstateful: db\nfailover: automatic\n" +
+        2, {{"shop", "policy: {type: active_passive, follow: primary}\nstateful: db\nfailover: {mode: automatic, after: 0s}\n" +
                          hooks}})};
     s.runs(1min);
     s.database("east").crash();

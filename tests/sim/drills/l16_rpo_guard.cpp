@@ -63,7 +63,7 @@ TEST_CASE("L16: without max_lag nothing is promoted automatically") {
     auto yaml = sites(
         2, {{"shop", "policy: {type: active_passive, follow: primary}\napplication: web\n"
                      "stateful: {name: plain, type: postgres, port: 5432, user: fairway, dbname: postgres}\n"
-                     "failover: automatic\n" +
+                     "failover: {mode: automatic, after: 0s}\n" +
                          hooks}});
     Drill s{yaml};
     s.runs(1min);

@@ -38,7 +38,7 @@ std::string with_checks(std::string yaml) {
                        "  pg: {type: postgres, port: 5433, user: fairway, dbname: postgres}\n");
 }
 
-std::string configured(Checks checks, const std::string& keys = "standby: cold\nfailover: automatic",
+std::string configured(Checks checks, const std::string& keys = "standby: cold\nfailover: {mode: automatic, after: 0s}",
                        int count = 2) {
     return with_checks(
         sites(count, {{"shop", service_with(checks, keys + "\n" + all_hooks)}}, with_references));
@@ -264,7 +264,7 @@ TEST_CASE("L16a: a site rejoins although two checks report its role, and one of 
 
 TEST_CASE("G7: an application that does not start pages, and the service does not move back by itself") {
     for (const Checks checks : both_kinds) {
-        Drill s{configured(checks, "standby: {mode: cold, start_timeout: 2m}\nfailover: automatic")};
+        Drill s{configured(checks, "standby: {mode: cold, start_timeout: 2m}\nfailover: {mode: automatic, after: 0s}")};
         Deployment d(s);
         d.starts_within = 1h;
         s.runs(1min);
@@ -288,7 +288,7 @@ TEST_CASE("G7: an application that does not start pages, and the service does no
 }
 
 TEST_CASE("L16a: start_timeout runs from the end of a promote hook that starts the database first") {
-    Drill s{configured(Checks::database, "standby: {mode: cold, start_timeout: 30s}\nfailover: automatic")};
+    Drill s{configured(Checks::database, "standby: {mode: cold, start_timeout: 30s}\nfailover: {mode: automatic, after: 0s}")};
     Deployment d(s);
     d.starts_within = 10min;
     s.program(Hook::Step::promote).takes = 10min;
@@ -398,7 +398,7 @@ TEST_CASE("L16a: a restart at any moment of the switch changes nothing") {
 TEST_CASE("L16a: a restore needs an approval that shows the age of the backup, however it is requested") {
     for (const Checks checks : both_kinds)
         for (const bool requested : {false, true}) {
-            Drill s{configured(checks, "standby: backup\nfailover: automatic")};
+            Drill s{configured(checks, "standby: backup\nfailover: {mode: automatic, after: 0s}")};
             Deployment d(s);
             d.lag = 4min;
             d.restored_system = "7002";
@@ -460,7 +460,7 @@ TEST_CASE("L16a: a check with `required: false` above its max_lag raises an alar
 TEST_CASE("L16a: a service without hooks follows its database to the cold site when its own checks pass") {
     Drill s{with_checks(
         sites(2,
-              {{"shop", service_with(Checks::volume, "standby: cold\nfailover: automatic\n" + all_hooks)},
+              {{"shop", service_with(Checks::volume, "standby: cold\nfailover: {mode: automatic, after: 0s}\n" + all_hooks)},
                {"api", service_with(Checks::volume, "standby: cold")}},
               with_references))};
     Deployment d(s);
@@ -477,7 +477,7 @@ TEST_CASE("L16a: what-if moves a service without hooks together with its cold da
             const std::string standby = "standby: " + mode + "\n";
             Drill s{with_checks(
                 sites(2,
-                      {{"shop", service_with(checks, standby + "failover: automatic\n" + all_hooks)},
+                      {{"shop", service_with(checks, standby + "failover: {mode: automatic, after: 0s}\n" + all_hooks)},
                        {"api", service_with(checks, standby)}},
                       with_references))};
             Deployment d(s);
@@ -573,7 +573,7 @@ TEST_CASE("L16a: a cluster fails over to a cold standby and back, also if the ru
         for (const Duration lost_after : {0s, 12s, 16s, 24s}) {
             CAPTURE(static_cast<int>(checks));
             CAPTURE(seconds(lost_after));
-            std::string yaml = configured(checks, "standby: cold\nfailover: automatic", 3);
+            std::string yaml = configured(checks, "standby: cold\nfailover: {mode: automatic, after: 0s}", 3);
             yaml.replace(yaml.find("timeout: 2h"), 11, "timeout: 20s");
             ClusterStory s{yaml, three_nodes, with_etcd};
             Deployment d(s, 3);
@@ -699,7 +699,7 @@ TEST_CASE("G7: a cold switchover pages by the length of its whole outage, whiche
 }
 
 TEST_CASE("L16a: a node that starts after the promotion waits for the application, as the others do") {
-    ClusterStory s{configured(Checks::database, "standby: cold\nfailover: automatic", 3), three_nodes,
+    ClusterStory s{configured(Checks::database, "standby: cold\nfailover: {mode: automatic, after: 0s}", 3), three_nodes,
                    with_etcd};
     Deployment d(s, 3);
     s.runs(1min);

@@ -12,7 +12,7 @@ namespace {
 
 const std::string with_rollback =
     follow +
-    "failover: automatic\nhooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: "
+    "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: "
     "[/srv/promote], timeout: 10s}, unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin]}}\n";
 
 ClusterStory cluster_with_etcd() {
@@ -176,7 +176,7 @@ TEST_CASE("L17: a switchover that has fenced the primary waits for approval with
 }
 
 TEST_CASE("L28: a switch that waits for the lock of its last hook has moved the service, and asks once") {
-    const std::string steps = "failover: automatic\nhooks: {promote: {exec: [/srv/promote], timeout: 10s}, "
+    const std::string steps = "failover: {mode: automatic, after: 0s}\nhooks: {promote: {exec: [/srv/promote], timeout: 10s}, "
                               "after_failover: {exec: [/srv/after], timeout: 10s}}\n";
     ClusterStory s{sites(2, {{"shop", follow + steps}}, with_references),
                    {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "cloud"}},
@@ -213,7 +213,7 @@ TEST_CASE("G10: a pair with a third datacenter undoes its fence if the other nod
 }
 
 TEST_CASE("L17: a failover whose optional fence has failed ends when the old primary serves again") {
-    Drill s{sites(2, {{"shop", follow + "failover: automatic\nhooks: {fence: {exec: [/srv/fence], required: "
+    Drill s{sites(2, {{"shop", follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], required: "
                                         "false}, promote: {exec: [/srv/promote]}}\n"}})};
     s.program(Step::fence).takes = 8s;
     s.program(Step::fence).failure = "exit status 1";

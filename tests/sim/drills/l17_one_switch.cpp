@@ -115,7 +115,7 @@ TEST_CASE(
 
 TEST_CASE("L17: gone while it prepares: nothing is fenced") {
     Drill s{sites(
-        2, {{"shop", follow + "failover: automatic\nhooks: {prepare: {exec: [/srv/scale], timeout: 120s}, "
+        2, {{"shop", follow + "failover: {mode: automatic, after: 0s}\nhooks: {prepare: {exec: [/srv/scale], timeout: 120s}, "
                               "fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}}\n"}})};
     s.program(Hook::Step::prepare).takes = 60s;
     s.runs(1min);
@@ -185,7 +185,7 @@ TEST_CASE("L17: a primary that appears elsewhere while the switch runs ends it b
         for (std::uint64_t seed = 1; seed <= 20; ++seed) {
             CAPTURE(to_string(step));
             Drill s{sites(3, {{"shop",
-                               follow + "failover: automatic\n"
+                               follow + "failover: {mode: automatic, after: 0s}\n"
                                         "hooks: {prepare: {exec: [/srv/scale]}, fence: {exec: [/srv/fence]}, "
                                         "promote: {exec: [/srv/promote]}}\n"}}),
                     seed};
@@ -262,7 +262,7 @@ TEST_CASE("L17: what cannot be looked at is asked about, and a person who can se
 
 namespace {
 
-const std::string without_a_fence = follow + "failover: automatic\nhooks: {promote: {exec: [/srv/promote]}}\n";
+const std::string without_a_fence = follow + "failover: {mode: automatic, after: 0s}\nhooks: {promote: {exec: [/srv/promote]}}\n";
 
 } // namespace
 

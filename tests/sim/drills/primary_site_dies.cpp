@@ -54,7 +54,7 @@ TEST_CASE("L12: right after a rejoin failback says how much is missing") {
 TEST_CASE(
     "L12: failback is a separate act: the old site returns as a standby, and nothing moves until asked") {
     Drill s{
-        sites(2, {{"shop", follow + "failover: automatic\n"
+        sites(2, {{"shop", follow + "failover: {mode: automatic, after: 0s}\n"
                                     "hooks: {fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}, "
                                     "failback: {exec: [/srv/switchover]}}\n"}})};
     s.runs(1min);
@@ -103,7 +103,7 @@ TEST_CASE("two names, each with its primary in the other site, fail over indepen
     auto yaml =
         sites_with(2, {"one", automatic}, "east: {addresses: [10.1.0.1]}\nwest: {addresses: [10.2.0.1]}\n") +
         "  two.gtm.example.com:\n    policy: {type: active_passive, follow: primary}\n    application: web\n"
-        "    stateful: db\n    failover: automatic\n"
+        "    stateful: db\n    failover: {mode: automatic, after: 0s}\n"
         "    hooks: {fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}}\n    endpoints:\n"
         "      west: {addresses: [10.2.0.2]}\n      east: {addresses: [10.1.0.2]}\n";
     Drill s{yaml};

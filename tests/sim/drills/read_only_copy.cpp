@@ -55,7 +55,7 @@ TEST_CASE("L20: an order that prefers the standby decides the first answer, and 
 
 TEST_CASE(
     "L14: a served standby stays critical after a restart if it has been the primary, or is not first") {
-    Drill s{by_order("east, west", "failover: automatic\n")};
+    Drill s{by_order("east, west", "failover: {mode: automatic, after: 0s}\n")};
     s.runs(1min);
     SUBCASE("it has been the primary") { s.database("east").steps_down(), s.database("west").promote(); }
     SUBCASE("it is not first") { REQUIRE(s.failover("shop", "west").accepted); }

@@ -12,7 +12,7 @@ namespace {
 
 const std::string with_rejoin =
     follow +
-    "failover: automatic\nhooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: [/srv/promote], "
+    "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: [/srv/promote], "
     "timeout: 30s}, rejoin: {exec: [/srv/rejoin], timeout: 60s}}\n";
 
 } // namespace

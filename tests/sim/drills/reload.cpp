@@ -41,7 +41,7 @@ TEST_CASE("a hold-down under way goes on through a reload") {
 
 TEST_CASE("L17: a reload that removes the target of a running hook begins no other switch beside it") {
     std::string shop =
-        follow + "failover: automatic\nhooks: {promote: {exec: [/srv/promote], timeout: 60s}}\n";
+        follow + "failover: {mode: automatic, after: 0s}\nhooks: {promote: {exec: [/srv/promote], timeout: 60s}}\n";
     Drill s{sites(3, {{"shop", shop}})};
     s.program(fairway::Hook::Step::promote).takes = 30s;
     s.runs(1min);

@@ -113,17 +113,18 @@ class ServiceDraw {
         const std::string standby = standby_of(*s_.database);
         s_.cold = !standby.empty() && standby != "warm";
         if (!standby.empty()) key("standby: " + standby);
-        const std::string failover = word(r_, {"automatic", "automatic", "{mode: auto}", "approval"});
-        const bool waits = number_ == 0 && setup_.failover_after > 0s && failover != "approval";
-        const std::string delayed =
-            "{mode: automatic, after: " + fairway::to_string(setup_.failover_after) + "}";
-        key("failover: " + (standby == "backup" ? "approval" : waits ? delayed : failover));
+        const std::string mode = word(r_, {"automatic", "automatic", "auto", "approval"});
+        const std::string optional_fence = maybe(of_database, 0.15, ", required: false");
+        const Duration after = number_ == 0 ? setup_.failover_after : 0s;
+        if (mode == "approval" || standby == "backup" || !optional_fence.empty()) key("failover: approval");
+        else if (setup_.failover_after == 30s) key("failover: " + mode);
+        else key("failover: {mode: " + mode + ", after: " + fairway::to_string(after) + "}");
         key(maybe(r_, 0.3,
                   "on_no_primary: " + word(r_, {"hold", s_.cold ? "hold" : "standby", "on_all_down"})));
         key("no_primary_hold: " + fairway::to_string(setup_.no_primary_hold));
         key(maybe(r_, 0.2, "consistency: strong"));
         key(maybe(r_, 0.2, "objectives: {rto: 2m, rpo: 5s}"));
-        Texts hooks{hook("fence", maybe(of_database, 0.15, ", required: false")), hook("promote")};
+        Texts hooks{hook("fence", optional_fence), hook("promote")};
         for (const auto& [step, chance] : {std::pair{"prepare", 0.4},
                                            {"unfence", 0.8},
                                            {"rejoin", 0.8},
@@ -153,7 +154,7 @@ class ServiceDraw {
         stateful_ = check;
         members_ = r_.chance(0.3) ? 2 : 1;
         s_.needs_primary = check == "leader";
-        s_.limits_lag = check == "db";
+        s_.limits_lag = check == "replica";
         key("stateful: " + check);
         key(maybe(r_, 0.4, "consistency: eventual"));
     }
@@ -194,7 +195,7 @@ class ServiceDraw {
             key("policy: {type: geo, branches: [" + branches +
                 "{policy: " + word(r_, {"round_robin", "latency", "weighted"}) + "}]}");
         } else key("policy: " + leaf_policy());
-        if (r_.chance(0.2)) own_database(word(r_, {"plain", "plain", "db"}));
+        if (r_.chance(0.2)) own_database(word(r_, {"plain", "plain", "replica"}));
         key(maybe(r_, 0.2, "failover: {lost_share: " + word(r_, {"next", "spread"}) + "}"));
         key(maybe(r_, 0.25, "ramp: {steps: [10%, 50%], hold: 10s}"));
         key(maybe(r_, 0.2, "reported_weights: true"));
@@ -379,14 +380,16 @@ void draw_checks(Random r, Setup& s) {
                "}\n  api: {type: tcp, port: 8443, " + timing + "}\n  closed: {type: tcp, port: 8099}\n" +
                "  agent: {type: agent, port: 8081}\n  usage: {type: push, ttl: 20s, tokens: {" +
                joined(tokens) + "}}\n  db: {" + postgres + ", max_lag: 10s}\n  shard: {" + postgres +
-               ", max_lag: 10s}\n  leader: {" + postgres + ", role: primary}\n";
+               ", max_lag: 10s}\n  leader: {" + postgres + ", role: primary}\n  replica: {" + postgres +
+               ", max_lag: 10s, role: any}\n";
     if (r.chance(0.3)) s.checks.insert(s.checks.find("path: /healthz"), "max_failure_rate: 20%, ");
     s.checks +=
         "  plain: {" + postgres + ", role: any, require: " + word(r, {"any", "majority", "all"}) + "}\n";
 }
 
 void draw_places(Random r, Setup& s, bool references) {
-    s.sections += "zones: {gtm.example.com: {nameservers: {ns1: [192.0.2.53], ns2: [198.51.100.53]}}}\n";
+    s.sections += std::string("zones: {gtm.example.com: {nameservers: {ns1: [192.0.2.53]") +
+                  (s.cluster ? ", ns2: [198.51.100.53]}}}\n" : "}}}\n");
     if (r.chance(0.5) || references) s.sections += with_references;
     const bool coordinates = r.chance(0.6), one_region = r.chance(0.15), map = r.chance(0.2);
     s.sections += "datacenters:\n";
