@@ -36,7 +36,8 @@ void Adoption::start(const Loaded& first) {
         parts_.controller.announce(Change::configuration_loaded, Severity::info, file_ + " is in force.");
     } else {
         parts_.controller.announce(Change::configuration_refused, Severity::critical, first.other);
-        parts_.alarms.configuration(file_, first.other, true);
+        if (first.fallback) parts_.alarms.configuration(file_, first.other, true);
+        else parts_.alarms.faulty_configuration(file_, first.other);
     }
     parts_.controller.start(first.other.empty() && !first.shrunk);
     parts_.kubernetes.configure(first.joining, false);

@@ -117,6 +117,13 @@ void OwnAlarms::configuration(const std::string& file, OperatorMessage why, bool
         true);
 }
 
+void OwnAlarms::faulty_configuration(const std::string& file, const std::string& why) {
+    started_on_other_ = true;
+    set(with_severity(make_alarm(AlarmId::configuration, file + " is in force, but needs a correction: " + why),
+                      Severity::critical),
+        true);
+}
+
 void OwnAlarms::configuration_copy(const std::string& error) {
     loop_.post([this, error] {
         const std::string text = "Fairway cannot save a copy of its configuration. If the file is bad at the "

@@ -29,6 +29,8 @@ class OwnAlarms {
 
     /// The configuration file is not what is served, and why; or it is, and `why` is empty.
     void configuration(const std::string& file, OperatorMessage why, bool at_start = false);
+    /// A start serves the file, although a reload would refuse it.
+    void faulty_configuration(const std::string& file, const std::string& why);
     /// The configuration that is served cannot be kept for a later start, and why; or it is kept. Any thread.
     void configuration_copy(const std::string& error);
     /// A newer version has stored records that this one does not know. `until`: the last of them expires.
