@@ -3,6 +3,7 @@
 #include "config/text.hpp"
 
 #include <array>
+#include <ctime>
 
 namespace fairway {
 namespace {
@@ -88,6 +89,14 @@ std::string brief(Duration d) {
     for (const Unit* u : {&second, &milli, &micro})
         if (d >= u->length) return tenths(d, *u);
     return number_and(d.count(), nano.text);
+}
+
+std::optional<WallTime> parse_time(const std::string& text) {
+    std::tm t{};
+    const char* rest = strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S.", &t);
+    const auto ms = rest ? exact_integer<int>(std::string_view(rest).substr(0, 3)) : std::nullopt;
+    if (!ms) return std::nullopt;
+    return WallTime(std::chrono::seconds(timegm(&t)) + std::chrono::milliseconds(*ms));
 }
 
 std::string to_string(WallTime t) {

@@ -50,5 +50,7 @@ std::string brief(Duration d);
 
 /// RFC 3339 in UTC with milliseconds: "2026-11-20T07:00:13.042Z".
 std::string to_string(WallTime t);
+/// Reads what to_string() writes.
+std::optional<WallTime> parse_time(const std::string& text);
 
 } // namespace fairway

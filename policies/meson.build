@@ -1,5 +1,5 @@
 policies_lib = static_library('policies',
-  'clock_evidence.cpp', 'commands.cpp', 'median.cpp', 'observation.cpp', 'packed.cpp', 'permissions.cpp', 'reason_words.cpp', 'waiver.cpp',
+  'clock_evidence.cpp', 'commands.cpp', 'median.cpp', 'observation.cpp', 'packed.cpp', 'pending_failover.cpp', 'permissions.cpp', 'reason_words.cpp', 'waiver.cpp',
   'words.cpp',
   'report/alarms.cpp', 'report/incident.cpp', 'report/service_status.cpp',
   'health/alias.cpp', 'health/binding.cpp', 'health/brake.cpp', 'health/cnames.cpp', 'health/coverage.cpp', 'health/damping.cpp',

@@ -42,14 +42,6 @@ std::string_view word(policies::ServiceOutage::End end) {
     return outage_ends.at(static_cast<std::size_t>(end));
 }
 
-std::optional<WallTime> stored_time(const std::string& text) {
-    std::tm t{};
-    const char* rest = strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S.", &t);
-    const auto ms = rest ? exact_integer<int>(std::string_view(rest).substr(0, 3)) : std::nullopt;
-    if (!ms) return std::nullopt;
-    return WallTime(std::chrono::seconds(timegm(&t)) + std::chrono::milliseconds(*ms));
-}
-
 JournalEntry outage_entry(const policies::ServiceOutage& o, WallTime now) {
     const bool open = o.end == policies::ServiceOutage::End::open;
     JsonWriter record;
@@ -85,8 +77,8 @@ policies::ServiceOutage stored_outage(const JournalEntry& entry) {
     return {.service = entry.service,
             .datacenter = entry.datacenter,
             .cause = evidence_enum(outage_causes, parts::text(j, "cause"), ServiceOutage::Cause::application),
-            .began = stored_time(parts::text(j, "began")).value_or(entry.at),
-            .ended = stored_time(parts::text(j, "ended")).value_or(entry.at),
+            .began = parse_time(parts::text(j, "began")).value_or(entry.at),
+            .ended = parse_time(parts::text(j, "ended")).value_or(entry.at),
             .end = evidence_enum(outage_ends, parts::text(j, "end"), ServiceOutage::End::removed),
             .to = parts::text(j, "to"),
             .ttl = evidence_duration(j, "ttl_ms").value_or(Duration{}),
@@ -139,7 +131,7 @@ DaemonEvent stored_daemon_event(const JournalEntry& entry) {
     const parts::Json j = parse_json(entry.record);
     return {.started = parts::text(j, "event") == "started",
             .previous = parts::text(j, "previous"),
-            .last_alive = stored_time(parts::text(j, "last_alive")),
+            .last_alive = parse_time(parts::text(j, "last_alive")),
             .unrecorded = parts::at(j, "unrecorded") == true,
             .version = parts::text(j, "version")};
 }

@@ -2,6 +2,7 @@
 
 #include "daemon/base/releases.hpp"
 #include "daemon/base/version.hpp"
+#include "daemon/upgrade/running_status.hpp"
 
 #include <fcntl.h>
 #include <sys/resource.h>
@@ -78,6 +79,10 @@ void Takeover::accept(const Model& model) const {
         throw std::runtime_error("a change of state.directory needs a restart");
     if (model.control.socket != control_path_)
         throw std::runtime_error("a change of control.socket needs a restart");
+    if (const std::string service = service_with_pending_failover(model); !service.empty())
+        throw std::runtime_error("an automatic failover of " + service +
+                                 " is pending, and a new process would not know the replication lag. Repeat "
+                                 "`fairwayctl upgrade` when it has ended");
 }
 
 void Takeover::wait_for_turn() {

@@ -23,7 +23,7 @@ class Takeover {
 
     /// Each throws std::runtime_error with what is in the way; then failed() tells it to the other process.
     void meet();                           ///< who are we, and what are we given
-    void accept(const Model& model) const; ///< what the two must have in common
+    void accept(const Model& model) const; ///< may this configuration take over now
     void wait_for_turn();                  ///< we are prepared; returns once the state on disk is the last
     void serving();
     void failed(const std::string& why) { link_.tell("failed", {{"why", why}}); }
