@@ -94,6 +94,8 @@ class Alarms {
             f && offers.empty())
             first->next = end_command(*f, c_.overrides);
         if (offers.empty()) return;
+        if (const Override* f = s_.frozen && first->id != AlarmId::frozen ? freezing_override(c_) : nullptr)
+            add_sentence(first->text, deed(*f, "the service", c_.now.wall));
         first->text = OperatorMessage(first->text, offers).text();
         first->next = offers.front().command;
         first->offers = std::move(offers);

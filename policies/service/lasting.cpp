@@ -348,6 +348,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("load_lag", s.shedding.lag);
     a("frozen", s.frozen);
     a("frozen_order", s.freeze.order);
+    a("outage_began_frozen", s.freeze.outage_began_frozen);
     a("kept", s.answer.kept);
     a("running", s.running.get(), [&](auto read) { s.running.advance(std::move(read), false); });
     a("ends", s.history.ends);

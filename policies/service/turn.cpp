@@ -118,6 +118,7 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     drop_void_switch(t);
     review_pair(t);
     open_service(t);
+    watch_frozen_outage(t);
     return t;
 }
 

@@ -53,7 +53,7 @@ scenarios = files(
   'cluster/overrides.cpp', 'cluster/partial_failures.cpp', 'cluster/before_fence.cpp', 'cluster/after_fence.cpp', 'cluster/shared_database.cpp', 'cluster/votes.cpp', 'cluster/without_peer.cpp')
 # The scenarios of the gate and the pair are a program of their own, because the first tier has no time to compile the others.
 safety_scenarios = files(
-  'drills/renewed_report.cpp',
+  'drills/renewed_report.cpp', 'drills/safe_defaults.cpp',
   'drills/guarantees.cpp', 'drills/l15_not_known.cpp', 'drills/l15_one_database.cpp', 'drills/l15_when_the_runbook_starts.cpp',
   'drills/l16_rpo_guard.cpp', 'drills/l16_unobserved.cpp', 'drills/l17_guards.cpp', 'drills/l17_one_switch.cpp',
   'cluster/pair.cpp', 'cluster/pair_abstention.cpp',

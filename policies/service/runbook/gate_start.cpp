@@ -34,6 +34,8 @@ void Gate::check_start() {
             "the state cannot be written to disk, so a restart would lose the progress of the switch");
     if (const auto window = policies::hold_window(c_.model.rules, c_.now.wall, Held::failover))
         add(Blocker::Id::hold_window, asks, window->text()).due = c_.now.at(window->until);
+    if (s_.freeze.outage_began_frozen == true)
+        add(needs_approval, asks, "the outage in " + w_.from + " began under a freeze, so it may be planned work");
     if (follows()) check_earlier_failovers();
     if (e_.assumed) return check_readiness();
     check_frozen_followers();
