@@ -37,7 +37,4 @@ void mark_drill(JournalEntry& entry);
 /// Whether a drill has caused this entry of the history, or it is a command about one.
 bool is_of_drill(const JournalEntry& entry);
 
-/// Reads what to_string(WallTime) writes.
-std::optional<WallTime> stored_time(const std::string& text);
-
 } // namespace fairway::daemon

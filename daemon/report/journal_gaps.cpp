@@ -50,7 +50,7 @@ std::vector<std::string> journal_gaps(JournalReader& journal, WallTime since, Wa
             cut_off.add(at->first, next == contact.end() ? std::nullopt : std::optional(next->first));
     journal.scan({.since = since, .what = what_of(Change::store_recovered)}, [&](const JournalLine& line) {
         const JsonValue record = JsonValue::parse(line.entry.record).value_or(JsonValue());
-        const auto began = stored_time(record.text("fault"));
+        const auto began = parse_time(record.text("fault"));
         if (began && record.text("subject") == journal_part) unwritten.add(*began, line.entry.at);
     });
     if (unwritten_since) unwritten.add(*unwritten_since, std::nullopt);

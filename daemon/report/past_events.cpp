@@ -14,8 +14,8 @@ PastEvent past_event(const JournalEntry& entry, const JsonValue& record) {
     const bool drill = entry.kind == JournalEntry::Kind::evidence;
     return {.id = record.text(drill ? "id" : "uid"),
             .drill = drill,
-            .since = stored_time(record.text("since")).value_or(entry.at),
-            .ended = stored_time(record.text("ended")),
+            .since = parse_time(record.text("since")).value_or(entry.at),
+            .ended = parse_time(record.text("ended")),
             .datacenter = entry.datacenter,
             .cause = drill ? record.text("operator") + " simulated the loss of " + entry.datacenter + " (" +
                                  record.text("reason") + ")."

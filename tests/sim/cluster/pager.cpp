@@ -67,7 +67,7 @@ void Pager::receive(const std::string& body, WallTime sent) {
             labels[name] = alert.at("labels").text(name);
         if (labels.at("alertname") != "FairwayIncident" || labels.contains("summarized")) continue;
         const std::string key = labels.contains("page") ? labels.at("page") : labels.at("incident");
-        const Moment ends = story_.now() + (daemon::stored_time(alert.text("endsAt")).value_or(sent) - sent);
+        const Moment ends = story_.now() + (parse_time(alert.text("endsAt")).value_or(sent) - sent);
         groups_.try_emplace(key, Group{story_.now() + 5s}).first->second.alerts[labels] = {
             ends, alert.at("annotations").text("summary"), alert.at("annotations").text("description"),
             alert.at("annotations").text("command")};
