@@ -46,8 +46,12 @@ inline const std::string follow =
     "policy: {type: active_passive, follow: primary}\napplication: web\nstateful: db\n";
 inline const std::string hooks =
     "hooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: [/srv/promote], timeout: 30s}}\n";
+/// It does not wait, so that a scenario shows the timing of its own rule.
 inline const std::string automatic = follow + "failover: {mode: automatic, after: 0s}\n" + hooks;
 inline const std::string by_approval = follow + "failover: approval\n" + hooks;
+/// The check `db` for a service that does not follow the primary.
+inline const std::string any_role =
+    "{name: any-role, type: postgres, port: 5432, user: fairway, dbname: postgres, max_lag: 10s, role: any}\n";
 /// No database.
 inline const std::string weighted = "policy: weighted\napplication: web\n";
 inline std::string ordered(const std::string& order) {

@@ -39,10 +39,11 @@ ModelPtr load_story(std::string_view yaml, std::shared_ptr<load::Source>* source
     Diagnostics problems(Diagnostics::Faults::leave_out);
     const std::vector<Join> none;
     auto model = load::load(file.path(), problems, nullptr, nullptr, source, &none);
-    // A start loads an unsafe file. Only the lack of references leaves its services as they are written.
+    // A start loads an unsafe file. Scenarios need not declare the references and the roles that they omit.
     const auto is_unexpected = [&](const Diagnostic& d) {
         if (d.severity != Diagnostic::Severity::unsafe) return d.severity != Diagnostic::Severity::warning;
-        return yaml.find(unsafe_file) == yaml.npos && d.message.find("self_doubt") == std::string::npos;
+        const auto mentions = [&](const char* key) { return d.message.find(key) != std::string::npos; };
+        return yaml.find(unsafe_file) == yaml.npos && !mentions("self_doubt") && !mentions("role: any");
     };
     if (std::ranges::any_of(problems.all(), is_unexpected)) throw std::invalid_argument(problems.to_string());
     return model;

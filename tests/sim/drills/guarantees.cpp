@@ -304,7 +304,7 @@ TEST_CASE("G3: a site that only Fairway cannot reach is left only with a require
     Verified fenced(2, runbook_with(""));
     cut_off(fenced);
     CHECK(fenced.answers("shop") == "west");
-    Verified unfenced(2, follow + "failover: {mode: automatic, after: 0s}\nhooks: {promote: {exec: [/srv/promote]}}\n");
+    Verified unfenced(2, follow + "hooks: {promote: {exec: [/srv/promote]}}\n");
     cut_off(unfenced);
     CHECK(unfenced.runbook().text().empty());
     CHECK_FALSE(unfenced.approve(unfenced.waiting_switch("shop")).accepted);

@@ -180,7 +180,7 @@ TEST_CASE(
 }
 
 TEST_CASE("L15: a service that keeps its place has the same patience before its runbook touches data") {
-    const std::string keeps = ordered("east, west") + "stateful: db\nfailover: {mode: automatic, after: 0s}\n" + hooks;
+    const std::string keeps = ordered("east, west") + "stateful: " + any_role + "failover: automatic\n" + hooks;
     Drill s{sites(2, {{"shop", keeps}})};
     s.runs(1min);
     const auto begun = s.now();

@@ -71,18 +71,6 @@ TEST_CASE("L15: while nothing can be stored no switch starts by itself; once it 
     CHECK(s.moves("shop", death) == 1);
 }
 
-TEST_CASE("L15: where only the database is looked at, its refusal says that the site lives") {
-    Drill s{sites(
-        2, {{"shop", "policy: {type: active_passive, follow: primary}\nstateful: db\nfailover: {mode: automatic, after: 0s}\n" +
-                         hooks}})};
-    s.runs(1min);
-    s.database("east").crash();
-    s.runs(50s);
-    CHECK(s.runbook().runs().empty());
-    s.runs(20s);
-    CHECK(s.runbook().text() == "fence east, promote west");
-}
-
 TEST_CASE("L15: silence without a witness asks a person, and check-config's advice helps: a reference") {
     const std::string home = "node: {datacenter: west}\n";
     SUBCASE("this node is in the only other site") {

@@ -65,7 +65,7 @@ TEST_CASE("L16: without max_lag nothing is promoted automatically") {
                      "stateful: {name: plain, type: postgres, port: 5432, user: fairway, dbname: postgres}\n"
                      "failover: {mode: automatic, after: 0s}\n" +
                          hooks}});
-    Drill s{yaml};
+    Drill s{unsafe_file + yaml};
     s.runs(1min);
     s.kill("east");
     s.runs(1h);

@@ -177,14 +177,14 @@ TEST_CASE("L17: a switchover that has fenced the primary waits for approval with
 
 TEST_CASE("L28: a switch that waits for the lock of its last hook has moved the service, and asks once") {
     const std::string steps = "failover: {mode: automatic, after: 0s}\nhooks: {promote: {exec: [/srv/promote], timeout: 10s}, "
-                              "after_failover: {exec: [/srv/after], timeout: 10s}}\n";
+                              "fence: {exec: [/srv/fence], timeout: 10s}, after_failover: {exec: [/srv/after], timeout: 10s}}\n";
     ClusterStory s{sites(2, {{"shop", follow + steps}}, with_references),
                    {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "cloud"}},
                    with_etcd};
     s.runbook().programs[Step::promote].takes = 5s;
     s.runs(1min);
     s.world().database("east").crash();
-    for (int n = 0; n < 120 && s.runbook().runs().empty(); ++n) s.runs(1s);
+    for (int n = 0; n < 120 && s.runbook().runs().size() < 2; ++n) s.runs(1s);
     s.etcd().stopped = true;
     s.runs(3min);
     INFO(s.journal());
@@ -213,12 +213,14 @@ TEST_CASE("G10: a pair with a third datacenter undoes its fence if the other nod
 }
 
 TEST_CASE("L17: a failover whose optional fence has failed ends when the old primary serves again") {
-    Drill s{sites(2, {{"shop", follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], required: "
+    Drill s{sites(2, {{"shop", follow + "hooks: {fence: {exec: [/srv/fence], required: "
                                         "false}, promote: {exec: [/srv/promote]}}\n"}})};
     s.program(Step::fence).takes = 8s;
     s.program(Step::fence).failure = "exit status 1";
     s.runs(1min);
     s.kill("east");
+    s.runs(15s);
+    REQUIRE(s.approve_accepting(s.waiting_switch("shop"), false, true).accepted);
     REQUIRE(s.runs_until([&] { return !s.runbook().runs().empty(); }, 1min));
     s.revive("east");
     s.database("east").recover();

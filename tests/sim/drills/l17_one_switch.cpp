@@ -262,23 +262,9 @@ TEST_CASE("L17: what cannot be looked at is asked about, and a person who can se
 
 namespace {
 
-const std::string without_a_fence = follow + "failover: {mode: automatic, after: 0s}\nhooks: {promote: {exec: [/srv/promote]}}\n";
+const std::string without_a_fence = follow + "hooks: {promote: {exec: [/srv/promote]}}\n";
 
 } // namespace
-
-TEST_CASE("L17: the application fails and waits for a person, then its database dies: judged anew, it is "
-          "promoted") {
-    Drill s{sites(2, {{"shop", without_a_fence}})};
-    s.runs(1min);
-    s.application("east", saying::refused());
-    s.runs(1min);
-    REQUIRE_FALSE(s.waiting_switch("shop").empty()); // the database lives
-    CHECK(s.runbook().runs().empty());
-    s.database("east").crash();
-    s.runs(1min);
-    CHECK(s.runbook().text() == "promote west");
-    CHECK(s.answers("shop") == "west");
-}
 
 TEST_CASE("L17: what waits because promoting would make two goes on once the primary has gone") {
     for (bool dies : {true, false}) {

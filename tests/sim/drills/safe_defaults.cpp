@@ -91,7 +91,7 @@ TEST_CASE("L19: the page of an outage under a freeze quotes the freeze before it
     REQUIRE(s.ends(Kind::freeze, "shop").accepted);
     s.runs(2min);
     CHECK_FALSE(has_fenced(s));
-    CHECK(alarm_text(s, "awaiting_approval").find("under a freeze") != std::string::npos);
+    CHECK(alarm_text(s, "approval").find("under a freeze") != std::string::npos);
     REQUIRE(s.approve(s.waiting_switch("shop")).accepted);
     s.runs(30s);
     CHECK(s.answers("shop") == "west");

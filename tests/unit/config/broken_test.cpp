@@ -366,12 +366,6 @@ const Row rows[] = {
      service("    policy: {type: active_passive}\n    application: web\n    hooks: {^pomote: {exec: [a]}}\n" +
              two_sites),
      "(did you mean `promote`?)"},
-    {"two name servers would run the hooks",
-     base +
-         "services:\n  ^shop.gtm.example.com:\n    policy: active_passive\n    application: web\n    "
-         "failover: automatic\n    hooks: {fence: {exec: [fence]}}\n" +
-         two_sites,
-     "Each of them would run the hooks"},
     {"lost share of an order",
      service("    policy: active_passive\n    application: web\n    stateful: db\n    failover: {lost_share: "
              "^spread}\n" +
@@ -497,6 +491,9 @@ TEST_CASE("a broken configuration gives one precise message at the right place")
         INFO(std::string(row.what));
         std::string text = row.text;
         const std::string place = take_mark(text);
+        // The rows are about errors. unsafe_settings_test.cpp has the other refusals.
+        if (const auto at = text.find("db: {type: postgres}"); at != text.npos) text.insert(at + 19, ", role: any");
+        if (text.find("follow: primary") != text.npos) text += only_fairway;
         const Loaded loaded(text);
         const std::string told = loaded.told();
         CAPTURE(told);

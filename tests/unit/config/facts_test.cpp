@@ -111,7 +111,7 @@ TEST_CASE("a service can follow whatever reports a role, and nothing else") {
                       "}\nservices:\n  shop.gtm.example.com:\n"
                       "    policy: {type: active_passive, follow: primary}\n    application: web\n    "
                       "stateful: store\n" +
-                      two_sites);
+                      two_sites + only_fairway);
     };
     for (const char* stateful : {"type: patroni", "type: etcd", "type: nats", "type: mongodb",
                                  "type: exec, command: /bin/true", "type: http, facts: {role: /role}"}) {

@@ -76,6 +76,9 @@ inline std::string service(const std::string& body) {
     return base + "services:\n  shop.gtm.example.com:\n" + body;
 }
 
+/// Lets a service of the base follow a primary, although its name servers are not linked.
+inline const std::string only_fairway = "node: {runbook: true}\n";
+
 inline const std::string two_sites =
     "    endpoints: {east: {addresses: [192.0.2.1]}, west: {addresses: [198.51.100.1]}}\n";
 

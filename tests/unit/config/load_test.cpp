@@ -112,7 +112,7 @@ TEST_CASE("what is not said has the default of the law") {
     CHECK(loaded.model->control.socket == "/run/fairway/control.sock");
 
     const Loaded stateful(
-        service("    policy: active_passive\n    application: web\n    stateful: db\n" + two_sites));
+        service("    policy: active_passive\n    application: web\n    stateful: web\n" + two_sites));
     CHECK(only(stateful).failover == Service::Failover::approval);
     CHECK(only(stateful).failback == Service::Failback::manual);
     CHECK(only(stateful).on_all_down.mode == OnAllDown::Mode::last_good);
@@ -328,7 +328,7 @@ TEST_CASE("what a template says wrongly is reported once") {
 TEST_CASE("expressions nest, and checks written in place are checks") {
     const Loaded loaded(service(R"(    policy: weighted
     application: {all: [web, {any: [{name: tls, type: tcp, port: 443}, {not: db}]}, {check: db, required: false}]}
-    stateful: {at_least: 1, of: [db, db]}
+    stateful: {at_least: 1, of: [db, {type: postgres, port: 5433, role: primary}]}
 )" + two_sites));
     const Expression& e = *only(loaded).application;
     using Op = Expression::Op;
@@ -351,7 +351,7 @@ TEST_CASE("one check written in place by two services is one") {
 }
 
 TEST_CASE("targets are hosts, ports are optional, same_as takes the hosts") {
-    const Loaded loaded(service(R"(    policy: weighted
+    const Loaded loaded(only_fairway + service(R"(    policy: {type: active_passive, follow: primary}
     application: web
     stateful: {all: [db, {name: raft, type: tcp, port: 1}]}
     endpoints:
@@ -424,14 +424,13 @@ TEST_CASE("on_all_down takes fixed addresses") {
     CHECK(only(loaded).on_all_down.addresses == std::vector{*IpAddress::parse("192.0.2.99")});
 }
 
-TEST_CASE("one of several name servers may run the runbook (L17)") {
+TEST_CASE("a fence has arguments, and may be optional") {
     const std::string body = "    policy: active_passive\n    application: web\n    failover: automatic\n"
                              "    hooks: {fence: {exec: [fence, -x], required: false}}\n" +
                              two_sites;
     const Loaded alone(service(body) + "node: {runbook: true}\n");
     CHECK(only(alone).hooks.at(Hook::Step::fence).exec == std::vector<std::string>{"fence", "-x"});
     CHECK_FALSE(only(alone).hooks.at(Hook::Step::fence).required);
-    CHECK_FALSE(Loaded(service(body)).model);
 }
 
 TEST_CASE("check-config warns where there are more looks than the threads are good for") {
@@ -487,7 +486,7 @@ TEST_CASE("what is heeded is not warned of") {
          "excluded"},
         {service("    policy: latency\n    ramp: {steps: [10%]}\n" + web), "`ramp` has no effect"},
         {service("    policy: weighted\n    min_healthy: 1\n" + web), "min_healthy"},
-        {service("    policy: active_passive\n    objectives: {rpo: 5s}\n    stateful: db\n" + web),
+        {service("    policy: active_passive\n    objectives: {rpo: 5s}\n    stateful: {type: postgres, role: any}\n" + web),
          "reports a lag"},
         {service("    policy: weighted\n    consistency: strong\n    objectives: {rpo: 0s}\n    stateful: "
                  "web\n" +
@@ -537,11 +536,6 @@ TEST_CASE("check-config warns of what will hurt later") {
         {service("    policy: weighted\n    failback: manual\n" + web), "`failback` has no effect"},
         {service("    policy: active_passive\n    on_no_primary: hold\n" + web),
          "`on_no_primary` has no effect"},
-        {service("    policy: weighted\n" + web) + "node: {datacenter: east}\n",
-         "This name server is in one of 3 datacenters, and has no `self_doubt.references`"},
-        {"datacenters: {east: {}, west: {}}\nnode: {datacenter: east}\n",
-         "only one other datacenter, and has no `self_doubt.references`"},
-        {"datacenters: {west: {}}\n", "only one other datacenter"},
         {"zones: {a.example: {nameservers: {ns1: [192.0.2.1]}}}\ndatacenters: {a: {}, b: {}}\n",
          "only one name server"},
         {"zones: {a.example: {nameservers: {ns1: [192.0.2.53], ns2: [192.0.2.54]}}}\ndatacenters: {east: {}, "

@@ -12,7 +12,8 @@ namespace {
 
 Loaded with(const std::string& keys, const std::string& policy = "weighted") {
     return Loaded(
-        service("    policy: " + policy + "\n    application: web\n    ttl: 10s\n" + keys + two_sites));
+        service("    policy: " + policy + "\n    application: web\n    ttl: 10s\n" + keys + two_sites) +
+        only_fairway);
 }
 
 bool warns(const Loaded& l, const std::string& of) { return l.told().find(of) != std::string::npos; }
@@ -102,7 +103,7 @@ TEST_CASE("load that nothing reports, or that one active site cannot share, is r
     CHECK(warns(loaded("    load: {from: nobody}\n"), "There is no check"));
     CHECK(warns(loaded("    load: {shed_above: 80%}\n"), "`from` is missing"));
     CHECK(warns(loaded("    load: {from: lb, shed: 80%}\n"), "There is no key `shed`"));
-    const std::string database = "    stateful: db\n";
+    const std::string database = "    stateful: {type: postgres, role: any}\n";
     CHECK(warns(loaded(database + "    load: {from: lb, shed_above: 80%}\n", "active_passive"),
                 "With a `stateful` tier one site is active"));
     CHECK(loaded(database + "    load: {from: lb}\n", "active_passive").model); // it is only shown

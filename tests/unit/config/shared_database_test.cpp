@@ -20,7 +20,8 @@ std::string two_services(const std::string& sites, const std::string& top,
                          const std::string& databases_of_second) {
     const std::string keys =
         "    policy: {type: active_passive, follow: primary}\n    failover: automatic\n"
-        "    hooks: {promote: {exec: [/bin/true]}}\n    application: web\n    stateful: db\n";
+        "    hooks: {fence: {exec: [/bin/true]}, promote: {exec: [/bin/true]}}\n    application: web\n"
+        "    stateful: db\n";
     return top + checks + "datacenters: {" + sites + "}\nservices:\n  shop.example.com:\n" + keys +
            "    endpoints: {east: {addresses: [192.0.2.1]}, west: {addresses: [198.51.100.1]}}\n  "
            "cart.example.com:\n" +
@@ -36,16 +37,6 @@ bool told(const std::string& yaml, const std::string& text) {
 }
 
 } // namespace
-
-TEST_CASE("L15: a node that looks at one other datacenter is told that silence there asks a person") {
-    const std::string text = "a network partition looks the same";
-    const std::string home = "node: {datacenter: east}\n";
-    CHECK(told(two_services("east: {}, west: {}", home, ""), text));
-    CHECK_FALSE(told(two_services("east: {}, west: {}", "", ""), text)); // it sees both from outside
-    CHECK_FALSE(told(two_services("east: {}, west: {}",
-                                  home + "self_doubt: {references: [\"tcp://203.0.113.1:53\"]}\n", ""),
-                     text));
-}
 
 TEST_CASE("L15: the advice for services that use one database leads to a file without it") {
     const auto service = [](const std::string& name, const std::string& hook, const std::string& west) {

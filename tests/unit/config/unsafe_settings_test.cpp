@@ -9,7 +9,6 @@ using namespace fairway::load;
 
 namespace {
 
-const std::string only_fairway = "node: {runbook: true}\n";
 const std::string references = "self_doubt: {references: [\"tcp://203.0.113.9:53\"]}\n";
 const std::string follow = "policy: {type: active_passive, follow: primary}, ";
 const std::string database = "application: web, stateful: {type: postgres, max_lag: 10s}, ";
@@ -144,7 +143,7 @@ TEST_CASE("a policy must not ignore the role of its database") {
     for (const char* policy : {"active_passive", "weighted"})
         for (const char* check : {"{type: postgres, role: any}", "{type: postgres, role: primary}",
                                   "{type: postgres, role: standby}", "{type: etcd}", "{type: nats}",
-                                  "{all: [plain, {check: db, required: false}]}"})
+                                  "{all: [web, {check: db, required: false}]}"})
             check_accepted(with(policy, check));
     check_accepted(with("weighted", "{type: mysql, user: fairway}"));
 }
