@@ -128,6 +128,19 @@ bool probe_different_databases(const Service& a, const Service& b, const Model& 
     return !own.empty() && std::ranges::none_of(own, [&](const auto& t) { return theirs.contains(t); });
 }
 
+/// The reader of the check has reported this hazard.
+bool has_withheld_password(const Service& s, const Model& model) {
+    bool withheld = false;
+    for (const auto* tier : {&s.application, &s.stateful})
+        if (*tier) each_check(**tier, [&](CheckIndex c, bool) { withheld |= model.checks[c]->withholds_password; });
+    return withheld;
+}
+
+void restrict_service(Service& s) {
+    if (!s.hooks.empty()) s.failover = Service::Failover::approval;
+    s.failback = Service::Failback::manual;
+}
+
 /// An object of Kubernetes must not get a configuration refused. Its template is reviewed without it.
 void report_hazard(const Hazard& hazard, bool has_joined, Binding& b) {
     if (has_joined) b.problems.warning(hazard.place, hazard.message);
@@ -162,11 +175,6 @@ void review_settings_files(Binding& b) {
 
 } // namespace
 
-void restrict_service(Service& s) {
-    if (!s.hooks.empty()) s.failover = Service::Failover::approval;
-    s.failback = Service::Failback::manual;
-}
-
 void review_unsafe_services(Binding& b) {
     for (std::size_t i = 0; i < b.services.size(); ++i) {
         Service& s = b.model.services[i];
@@ -178,7 +186,7 @@ void review_unsafe_services(Binding& b) {
         add_role_hazard(s, notes, b.model, hazards);
         add_unlinked_hazard(s, b, hazards);
         for (const Hazard& hazard : hazards) report_hazard(hazard, s.revision != 0, b);
-        if (!hazards.empty()) restrict_service(s);
+        if (!hazards.empty() || has_withheld_password(s, b.model)) restrict_service(s);
     }
     review_settings_files(b);
 }

@@ -6,13 +6,10 @@
 
 namespace fairway::load {
 
-/// Reports the unsafe services, and restricts them. The groups and the zones must have been read.
+/// Reports the unsafe services, and makes their hooks need approval and their failback manual. The groups and the zones must have been read.
 void review_unsafe_services(Binding& b);
 
 /// Reports a name server that could not tell its own isolation from the loss of other datacenters (L4).
 void review_missing_references(Binding& b);
-
-/// Makes the hooks of an unsafe service need approval, and its failback manual.
-void restrict_service(Service& s);
 
 } // namespace fairway::load

@@ -354,7 +354,7 @@ TEST_CASE("L27: a freeze of one node holds there while the others move") {
 
 TEST_CASE("L28: a service without `follow` is not fenced either once a node reaches its database again") {
     const std::string keys =
-        stays + "stateful: db\nfailover: {mode: automatic, after: 0s}\n" +
+        stays + "stateful: " + any_role + "failover: automatic\n" +
         replaced(hooks, "{fence", "{prepare: {exec: [/srv/prepare], timeout: 90s}, fence");
     ClusterStory s{sites(3, {{"shop", keys}}), trio, with_etcd};
     s.runbook().programs[fairway::Hook::Step::prepare].takes = 80s;

@@ -148,6 +148,12 @@ TEST_CASE("a policy must not ignore the role of its database") {
     check_accepted(with("weighted", "{type: mysql, user: fairway}"));
 }
 
+TEST_CASE("a start restricts the services of a check whose password is withheld") {
+    const Folder secrets;
+    const std::string check = "stateful: {type: redis, max_lag: 10s, password_file: " + secrets.write("password", "secret\n") + "}, ";
+    check_refused(file_with(entry(follow + "application: web, failover: automatic, " + check + fenced)), "`tls: off`");
+}
+
 TEST_CASE("a name server in a datacenter needs references") {
     const std::string web = entry("policy: weighted, application: web, ");
     const Loaded l(file_with(web, "node: {datacenter: east}\n"));
