@@ -24,6 +24,7 @@ std::string node(const std::string& name, const std::string& datacenter, const s
            ".example.net:9555\"" + more + "}\n";
 }
 
+const std::string references = "\nself_doubt: {references: [\"tcp://192.0.2.9:53\"]}";
 const std::string three = node("ns2", "west") + node("ns1", "east") + node("eye", "cloud", ", role: witness");
 
 } // namespace
@@ -106,8 +107,8 @@ TEST_CASE("with an etcd every node but a witness may run the hooks, unless it sa
 
 TEST_CASE("with two datacenters somebody has to say what a silent one means") {
     const std::string two = node("ns1", "east") + node("ns2", "west");
-    CHECK_FALSE(with("{name: ns1}", two).model);
-    const Loaded hold = with("{name: ns1}", two, "  no_quorum: hold\n");
+    CHECK_FALSE(with("{name: ns1}" + references, two).model);
+    const Loaded hold = with("{name: ns1}" + references, two, "  no_quorum: hold\n");
     CHECK(hold.model);
     CHECK(hold.told().find("Fewer than three datacenters") != std::string::npos);
     const Loaded one = with("{name: ns1}", node("ns1", "east") + node("ns2", "east"), "  no_quorum: act\n");
@@ -119,10 +120,10 @@ TEST_CASE("a url is https, a host and a port") {
                             "https://a/b:1", "ns1:1", "https://user@ns1:1", "https://:1"}) {
         CAPTURE(url);
         CHECK_FALSE(
-            with("{name: ns1}", std::string("    ns1: {datacenter: east, url: \"") + url + "\"}\n").model);
+            with("{name: ns1}" + references, std::string("    ns1: {datacenter: east, url: \"") + url + "\"}\n").model);
     }
     const Loaded v6 =
-        with("{name: ns1}", "    ns1: {datacenter: east, url: \"https://[2001:db8::1]:9555/\"}\n");
+        with("{name: ns1}" + references, "    ns1: {datacenter: east, url: \"https://[2001:db8::1]:9555/\"}\n");
     INFO(v6.told());
     REQUIRE(v6.model);
     CHECK(v6.model->cluster.nodes[0].host == "2001:db8::1");
@@ -221,7 +222,6 @@ TEST_CASE("a cluster is warned of missing references, an etcd in one place, and 
 namespace {
 
 const std::string two = node("ns1", "east") + node("ns2", "west");
-const std::string references = "\nself_doubt: {references: [\"tcp://192.0.2.9:53\"]}";
 
 bool reports(const Loaded& l, const std::string& text) { return l.told().find(text) != std::string::npos; }
 
@@ -242,6 +242,7 @@ TEST_CASE("automatic failover with a fence is a warning in a pair, and only ther
     const auto warns = [](const std::string& failover, bool pair) {
         const std::string service =
             "services:\n  shop.gtm.example.com:\n    policy: {type: active_passive, follow: primary}\n"
+            "    application: {type: tcp, port: 80}\n"
             "    stateful: {type: postgres, user: fairway, max_lag: 10s}\n"
             "    hooks: {fence: {exec: [/bin/true]}, promote: {exec: [/bin/true]}}\n"
             "    endpoints: {east: {addresses: [192.0.2.1]}, west: {addresses: [192.0.2.2]}}\n    "

@@ -50,6 +50,7 @@ Service& follow_service(Model& m, const std::string& name) {
     Service& s = serve(m, name, p);
     s.stateful = on(db);
     s.failover = Service::Failover::approval;
+    s.failover_after = Duration{};
     s.failback = Service::Failback::manual;
     s.on_all_down.mode = OnAllDown::Mode::last_good;
     return s;

@@ -34,6 +34,7 @@ ServiceState eventful(const Model& m) {
                    .pools = {{Pool::How::stick, {{1, 5, 0xfedcba9876543210}}}}};
     s.answer.kept = s.frozen;
     s.freeze.order = 3;
+    s.freeze.outage_began_frozen = true;
     s.latch.provisional = ProvisionalMove{2, 1, true};
     s.history.ends = {
         {.id = "shop/1/west", .to = "west", .done = true, .trail = {"a step"}, .node = "ns2", .serial = 4}};
