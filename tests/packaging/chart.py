@@ -313,6 +313,19 @@ def _(world: World) -> None:
     check(world.get("prometheusrule", f"{old}-fairway")["spec"]["groups"], "the rules are gone")
 
 
+@story("several pods may follow Sentinel or MongoDB, but no other primary")
+def _(world: World) -> None:
+    checks = ("checks: {db: {type: postgres}, cache: {type: redis}, guard: {type: redis, mode: sentinel}, docs: {type: mongodb}}\n"
+              "templates: {follower: {policy: {type: active_passive, follow: primary}}}")
+    for stateful, is_safe in (("guard", True), ("{type: mongodb}", True), ("{all: [guard, cache, {check: db, required: false}]}", True),
+                              ("db", False), ("cache", False), ("{all: [docs, db]}", False), ("{at_least: 1, of: [{type: mysql}]}", False)):
+        services = f"services: {{a: {{use: follower, stateful: {stateful}}}, b: {{policy: weighted, stateful: db}}}}"
+        values: dict[str, object] = {"config": LISTEN + services, "files": {"checks.yaml": checks, "a.zone": "www A 192.0.2.1"}}
+        world.helm("template one", values)
+        said = world.helm("template two", values | {"replicaCount": 2}, succeeds=is_safe)
+        check(is_safe or "`follow: primary` in a" in said, said)
+
+
 @story("values that cannot work are refused with the remedy")
 def _(world: World) -> None:
     world.helm("template two", {"replicaCount": 2, "config": EXAMPLE})

@@ -21,6 +21,7 @@
     {{- fail (printf "replicaCount must be 1 with `%s`, because %s. Install one release for each name server" $key $why) -}}
   {{- end -}}
 {{- end -}}
+{{- include "fairway.checkFollowers" . -}}
 {{- end -}}
 
 {{/*
