@@ -256,7 +256,7 @@ def _(world):
     before = world.pid()
     world.configure(CONFIG + "nonsense: true\n")
     said = world.machine.install(world.newer)
-    check("not (re)started" in said, f"it says so: {said}")
+    check("not upgraded" in said and "then: fairwayctl upgrade" in said, f"it says so: {said}")
     equal((world.pid(), world.answer(WWW)), (before, "192.0.2.10"), "the process and its answer")
     world.configure(CONFIG)
     world.machine.run("dpkg", "-i", "--force-confold", f"/root/{world.package.name}")
@@ -355,9 +355,20 @@ def _(world):
     (machine.root / "etc/fairway").mkdir()
     world.configure("nonsense: true\n")
     said = machine.install(world.package)
-    check("no key `nonsense`" in said and "not (re)started" in said, f"it says why: {said}")
+    check("no key `nonsense`" in said and "not started" in said, f"it says why: {said}")
     equal(world.active(), "inactive", "the service")
     equal(machine.says("dpkg-query", "-W", "-f", "${Status}", "fairway"), "install ok installed", "the package")
+
+
+@story("installed beside an unsafe configuration, it serves that and says so")
+def _(world):
+    machine = world.machine
+    machine.run("apt-get", "purge", "-qy", "fairway")
+    (machine.root / "etc/fairway").mkdir(exist_ok=True)
+    world.configure(CONFIG.replace("/etc/fairway/promote.sh", "/bin/true").replace("failback: manual", "failback: auto"))
+    said = machine.install(world.package)
+    check("`failback: manual`" in said and "then: fairwayctl reload" in said, f"it says why: {said}")
+    equal((world.active(), world.answer(WWW)), ("active", "192.0.2.10"), "the service and its answer")
 
 
 @story("the machine shuts down in order, and the service with it")
