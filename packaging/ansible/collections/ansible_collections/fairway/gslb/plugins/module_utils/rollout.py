@@ -101,7 +101,9 @@ class Rollout:
         except (Failure, OSError) as failure:
             outcome = self._restore(earlier, attempted, applied, was_in_effect) if earlier else "No file was changed."
             package = f" The package {self.arguments['version']} stays installed." if self.package else ""
-            raise Failure(f"{failure} {outcome}{package}") from None
+            is_refused = attempted == UPGRADE and not applied
+            retry = " The old process continues. When the cause is resolved, run the playbook again." if is_refused else ""
+            raise Failure(f"{failure} {outcome}{package}{retry}") from None
         files.record(self.arguments["sources"])
         UNFINISHED.unlink(missing_ok=True)
         if alarms:
