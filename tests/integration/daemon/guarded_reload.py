@@ -7,6 +7,14 @@ from world import HEAD, ZONE, Fairwayd, Lab, check, equal, story, tell, wait_unt
 
 NAMES = ["www", "shop", "api", "mail"]
 
+UNFENCED = """  shop.gtm.example.com:
+    policy: active_passive
+    unchecked: true
+    failover: $failover
+    hooks: {promote: {exec: [/bin/true]}}
+    endpoints: {east: {addresses: [192.0.2.1]}, west: {addresses: [192.0.2.2]}}
+"""
+
 
 def services(names: list[str]) -> str:
     return "services:\n" + "".join(f"  {n}.{ZONE}: {{policy: weighted, unchecked: true, endpoints: {{east: {{addresses: [192.0.2.1]}}}}}}\n" for n in names)
@@ -116,6 +124,31 @@ templates: {web: {policy: $policy, unchecked: true}}
     shutil.copy(fairway.config, last_good)  # as if an earlier version had served it
     fairway.start()
     equal((served(fairway), "left out" in alarm(fairway)), (NAMES, True), "services and alarm")
+
+
+@story("a reload and an upgrade refuse an unsafe file, and the old process continues")
+def _(lab: Lab) -> None:
+    fairway = Fairwayd(lab, HEAD + services(["www"]), name="fairwayd-safe").start()
+    fairway.configure(HEAD + services(["www"]) + UNFENCED, failover="automatic")
+    check("a required `fence` hook" in fairway.reload(expect=1), "the reload names the remedy")
+    check("the configuration is refused" in fairway.ctl("upgrade", expect=1), "the upgrade gives the reason")
+    equal((fairway.pid(), served(fairway)), (fairway.process.pid, ["www"]), "the process and its services")
+
+
+@story("a start serves an unsafe file, also from its copy, with a critical alarm that a corrected reload ends")
+def _(lab: Lab) -> None:
+    config = HEAD + services(["www"]) + UNFENCED
+    fairway = Fairwayd(lab, config, name="fairwayd-unsafe", failover="automatic").start()
+    equal(served(fairway), ["www", "shop"], "services")
+    check("a required `fence` hook" in alarm(fairway, "critical"), alarm(fairway))
+    fairway.stop()
+    last_good = fairway.state / "served" / "1" / str(fairway.config).lstrip("/")
+    last_good.parent.mkdir(parents=True, exist_ok=True)
+    shutil.copy(fairway.config, last_good)  # as if an earlier version had served it
+    fairway.configure(config + "nonsense: true\n").start()
+    equal((served(fairway), "nonsense" in alarm(fairway, "critical")), (["www", "shop"], True), "services and alarm")
+    fairway.configure(config, failover="approval").reload()
+    wait_until("the alarm ends", lambda: not alarm(fairway), 5)
 
 
 @story("STATE_DIRECTORY finds the last good configuration of a file that is empty or missing")
