@@ -136,7 +136,7 @@ def database(lab):
     Process(lab, "postgres", [postgres.program("postgres"), "-D", home, "-h", "0.0.0.0", "-p", DATABASE_PORT], user=postgres.USER)
     password.touch(0o600)
     password.write_text("bench\n")
-    return f"type: postgres, port: {DATABASE_PORT}, user: fairway, password_file: {password}"
+    return f"type: postgres, role: any, port: {DATABASE_PORT}, user: fairway, password_file: {password}"
 
 
 def powerdns(lab, name, names, function, interval="", options=""):

@@ -10,6 +10,7 @@ CLIENT_TIMEOUT = 2.0  # after which a writer gives up a connection
 SERVICES = ("shop", "www", "mail")  # shop follows the primary. www (all healthy sites) and mail (active/passive) need a cluster or `on_call`.
 RENAMED = "2"         # a rollout renames the datacenter east to east2
 HOOK_TIME = 20.0      # what G6 allows the shipped `fence` and `promote` together
+DEFAULT_AFTER = 30    # seconds of `failover.after` if the configuration does not set it
 
 Tables = dict[str, Counter[tuple]]  # how often each table of a database has each row
 

@@ -29,7 +29,7 @@ FOLLOW = """
     policy: {type: active_passive, follow: primary}
     application: web-@
     stateful: db-@
-    failover: $failover
+    failover: {mode: $failover, after: 0s}
     no_primary_hold: 5s
     hooks:
       fence:   {exec: [/usr/bin/env, "FAIRWAY_DEMO=$directory/@", "$runbook/fence.sh"], timeout: 10s}

@@ -43,7 +43,7 @@ def shop(more=""):
 
 
 RUN_HOOKS = """
-failover: automatic
+failover: {mode: automatic, after: 0s}
 hooks:
   fence:   {exec: ["$runbook/fence.sh"], timeout: 10s}
   promote: {exec: ["$runbook/promote.sh"], timeout: 30s}

@@ -29,6 +29,7 @@ stateful: {type: postgres, max_lag: 10s}
 """
 BASE_CLUSTER = """
 node: {name: ns1}
+self_doubt: {references: ["tcp://203.0.113.9:53"]}
 cluster:
   name: example
   no_quorum: hold
@@ -85,7 +86,7 @@ def completed(text: str, place: str) -> str:
         fragment = {step: fragment}
     if SERVICE in fragment.get("services", ()):
         service = fragment["services"][SERVICE]
-        needs_database = "hooks" in service or "after" in service.get("failover", ())
+        needs_database = "hooks" in service or "failover" in service
         base["services"] = {SERVICE: parsed(BASE_SERVICE) | (parsed(DATABASE_SERVICE) if needs_database else {})}
     if "groups" in fragment and "services" not in fragment:
         base["services"] = {name: parsed(BASE_SERVICE) for group in fragment["groups"].values() for name in group["services"]}

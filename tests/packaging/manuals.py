@@ -70,7 +70,7 @@ def _(world):
     for file in sorted([*EXAMPLES.glob("*.yaml"), *PACKAGING.glob("recipes/*.yaml")]):
         equal([f"{list(e.absolute_path)}: {e.message}" for e in judge.iter_errors(yaml.safe_load(file.read_text()))], [], file.name)
     text = (EXAMPLES / "quickstart.yaml").read_text()
-    for good, bad in {"listen:": "lisen:", "failover: automatic": "failover: automatically", "path: /healthz": "paht: /healthz",
+    for good, bad in {"listen:": "lisen:", "mode: automatic": "mode: automatically", "path: /healthz": "paht: /healthz",
                       "timeout: 10s": "timeout: 10", "follow: primary": "folow: primary", "weight: 70": "weight: -70",
                       "policy: weighted": "polcy: weighted", "region: us-east": "regoin: us-east"}.items():
         check(good in text, f"the example has {good}")

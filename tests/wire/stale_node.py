@@ -35,6 +35,7 @@ cluster:
     ns1: {datacenter: east, url: "https://$ns1"}
     ns2: {datacenter: west, url: "https://$ns2"}
     $third
+$references
 services:
   shop.example:
     policy: {type: active_passive, order: [east, west]}
@@ -64,7 +65,7 @@ class Stage:
             certificate(pki, name)
             port = lab.free_port(address)
             nodes.append(Fairwayd(lab, CONFIG, name=name, me=name, listen=f"{address}:{port}", own=self.links[name], pki=pki, www=1,
-                                  secondary=self.secondary.address, third=self.third("full"), **self.links))
+                                  secondary=self.secondary.address, third=self.third("full"), references="", **self.links))
             nodes[-1].dns = (address, port)
         self.nodes = self.ns1, self.ns2, self.ns3 = nodes
         self.ns1.ctl("key", "new", "example", "--file", self.ns1.home / "zone.key")
@@ -196,7 +197,7 @@ def _(stage: Stage) -> None:
 def _(stage: Stage) -> None:
     stage.ns3.stop()
     for node in (stage.ns1, stage.ns2):
-        node.configure(CONFIG, third="").reload()
+        node.configure(CONFIG, third="", references=f"self_doubt: {{references: ['tcp://{node.words['http']}']}}").reload()
     for node in (stage.ns2, stage.ns1):
         node.stop()
         node.start()

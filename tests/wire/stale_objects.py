@@ -20,6 +20,7 @@ state: {directory: "$state"}
 zones: {example: {nameservers: {ns1: [192.0.2.53]}, transfer: {allow: [127.0.0.0/8]}}}
 datacenters: {east: {}, west: {}}
 kubernetes: {east: $api}
+self_doubt: {references: ["tcp://$http"]}
 cluster:
   name: prod
   tls: {cert: "$pki/$me.pem", key: "$pki/$me.key", ca: "$pki/ca.pem"}

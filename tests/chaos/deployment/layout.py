@@ -1,7 +1,6 @@
 """Reads the folder of a deployment (packaging/deployments/README.md): its machines, steps, delegation and configuration."""
 
 import pathlib
-import re
 from dataclasses import dataclass
 from typing import Any
 
@@ -76,12 +75,6 @@ class Layout:
     def locations(self) -> list[str]:
         """Those that can be lost, beginning with the service's datacenters."""
         return list(dict.fromkeys([*self.sites, *(host.location for host in self.hosts.values() if host.location != OUTSIDE)]))
-
-    @property
-    def failover_after(self) -> int:
-        """The seconds of `failover.after` that the steps for automatic failover set."""
-        found = re.search(r"\bafter: (\d+)s", "".join((self.folder / step.path).read_text() for step in self.automatic_steps))
-        return int(found[1]) if found else 0
 
     @property
     def is_pair(self) -> bool:

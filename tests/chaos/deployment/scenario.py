@@ -18,7 +18,7 @@ from typing import cast
 from lab import Failure
 
 from ..final_rules import FINAL
-from ..history import CLIENT, History, Promise, Request, Sample
+from ..history import CLIENT, DEFAULT_AFTER, History, Promise, Request, Sample
 from ..page_rules import DEADLINE, open_pages
 from ..scripted_operator import accepts_risk, offers_in
 from ..store import Store
@@ -33,8 +33,7 @@ from .name_server import NameServer
 from .variants import VARIANTS
 from .world import World
 
-AFTER = 30  # seconds of `failover.after` in the guides
-AUTOMATIC_FAILOVER = f"failover: {{mode: automatic, after: {AFTER}s}}"
+AUTOMATIC_FAILOVER = "failover: automatic"
 RECOVERY = 120  # seconds for writes to resume, and for a datacenter to be healthy again. The judge has the exact limits.
 
 
@@ -77,7 +76,7 @@ class Scenario:
         self.checks = self.variant.checks + (self.variant.optional_checks if job.optional else ())
         self.services = [layout.service, *filter(None, [self._second_service])]
         self.history = History(layout.sites, self.variant.timing, passes={site: [] for site in layout.sites}, on_call="alerts" in layout.configuration,
-                               hook_time=self.variant.hook_time, failover_after=layout.failover_after if job.automatic else 0,
+                               hook_time=self.variant.hook_time, failover_after=DEFAULT_AFTER if job.automatic and layout.automatic_steps else 0,
                                machines={name: layout.hosts[name].location for name in layout.nodes})
         self.world = World(layout, job.tree, job.group, job.logs, self.history, random.Random(f"machines/{job.seed}"),
                            self.variant.files | {CONFIGURATION: self._configuration()})
@@ -135,7 +134,7 @@ class Scenario:
         text = (self.layout.folder / CONFIGURATION).read_text()
         if self._second_service:
             text += f"  {self._second_service}:\n" + text.partition(f"  {self.layout.service}:\n")[2]
-        return text.replace("failover: approval", "failover: automatic") if self.automatic and not self.layout.automatic_steps else text
+        return text.replace("failover: approval", "failover: {mode: automatic, after: 0s}") if self.automatic and not self.layout.automatic_steps else text
 
     def _install(self) -> None:
         self.world.install()

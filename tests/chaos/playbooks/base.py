@@ -11,8 +11,8 @@ from dataclasses import dataclass
 
 from lab import check, equal
 
-from ..deployment.scenario import AFTER, AUTOMATIC_FAILOVER, Job, Scenario
-from ..history import History
+from ..deployment.scenario import AUTOMATIC_FAILOVER, Job, Scenario
+from ..history import DEFAULT_AFTER, History
 from ..store import wait_for
 from ..violation import Violation
 from .control import ControlMachine, shell
@@ -152,7 +152,7 @@ class AnsibleScenario(Scenario):
     def enable_automatic_failover(self) -> None:
         """The last step of the guide."""
         self.control.edit(CONFIGURATION, "failover: approval", AUTOMATIC_FAILOVER)
-        self.history.failover_after = AFTER
+        self.history.failover_after = DEFAULT_AFTER
         check(f"Automatic failover is ready for: {self.layout.service}" in self.control.succeeds().text, "the playbook does not report the readiness")
 
     def wait_until_ready(self) -> None:

@@ -9,6 +9,7 @@ from lab.pki import authority, certificate
 
 CONFIG = HEAD + """
 node: {name: $me}
+self_doubt: {references: ["tcp://$http"]}
 cluster:
   name: prod
   no_quorum: hold

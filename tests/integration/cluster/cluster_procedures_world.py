@@ -90,7 +90,8 @@ class World:
         for db in self.databases:
             checks[db]["facts"] = {"role": {"at": "/role"}, "epoch": "/epoch", "system": "/system", "lag": {"at": "/lag"}}
             checks[db]["max_lag"] = "30s"
-            services[f"{db}.{ZONE}"] = {"policy": {"type": "active_passive", "follow": "primary"}, "application": "web", "stateful": db, "failover": "automatic",
+            services[f"{db}.{ZONE}"] = {"policy": {"type": "active_passive", "follow": "primary"}, "application": "web", "stateful": db,
+                                        "failover": {"mode": "automatic", "after": "0s"},
                                         "no_primary_hold": "2s", "hooks": {"fence": hook, "promote": hook}, "endpoints": endpoints("east", "west")}
         places = [*self.sites, *(["cloud"] if "ns4" in self.members else [])]
         config: dict[str, object] = {

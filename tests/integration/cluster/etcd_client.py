@@ -17,6 +17,7 @@ services:
     endpoints: {east: {addresses: [192.0.2.1], unchecked: true}, west: {addresses: [192.0.2.2], unchecked: true}}
 """
 CONFIG = ALONE + """
+self_doubt: {references: ["tcp://$http"]}
 cluster:
   name: prod
   tls: {cert: ../ns1.pem, key: ../ns1.key, ca: ../ca.pem}

@@ -37,7 +37,7 @@ alerts:
 checks:
   plain: {type: http}
   secure: {type: https}
-  database: {type: postgres, user: fairway, dbname: postgres}
+  database: {type: postgres, user: fairway, dbname: postgres, role: any}
   query: {type: prometheus, url: "http://$prometheus", query: up}
   proxied: {type: tcp, port: 9, proxy: "$proxy"}
 services:

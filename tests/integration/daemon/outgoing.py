@@ -25,6 +25,7 @@ FIRST_RESOLVER, SECOND_RESOLVER = "127.0.0.53", "127.0.0.54"
 SERVER = "server.example.test"
 CONFIG = HEAD + """
 node: {name: ns1}
+self_doubt: {references: ["tcp://$http"]}
 services:
   www.gtm.example.com:
     policy: {type: active_passive, order: [east, west]}

@@ -108,7 +108,7 @@ def _(world):
 @story("under `approval` a person decides: the answer is held until fairwayctl approve (L12, L17)", stop=True)
 def _(world):
     fairway, east, west = world.fairway, world.east, world.west
-    fairway.configure(CONFIG + shop(RUN_HOOKS.replace("failover: automatic", "failover: {mode: approval}")))
+    fairway.configure(CONFIG + shop(RUN_HOOKS.replace("automatic", "approval")))
     fairway.reload()
     world.ready_for_a_switch(east)
     west.database.insert(4)

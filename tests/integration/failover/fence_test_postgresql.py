@@ -31,7 +31,7 @@ class World(Bench):
         super().__init__(lab, hooks, {server.name: (server.crash, server.boot) for server in sites.servers})
         self.hook_mark = lab.directory / "hook-has-run"
         hook = f"{{exec: [/usr/bin/touch, {self.hook_mark}]}}"
-        automatic = f"failover: automatic, no_primary_hold: 3s, hooks: {{fence: {hook}, promote: {hook}}}"
+        automatic = f"failover: {{mode: automatic, after: 0s}}, no_primary_hold: 3s, hooks: {{fence: {hook}, promote: {hook}}}"
         targets = {server.name: [server.address] for server in sites.servers}
         self.start_daemon(f"  db: {{type: postgres, port: {sites.port}, user: {user}, dbname: postgres, max_lag: 10s}}",
                           service("shop", targets, automatic) + service("api", targets, automatic))

@@ -18,8 +18,9 @@ services:
   a-reader.gtm.example.com: {{policy: weighted, stateful: db, endpoints: {{east: {{addresses: [$east]}}, west: {{addresses: [$west]}}}}}}
   {SHOP}:
     policy: {{type: active_passive, follow: primary}}
+    application: {{type: tcp, port: $port}}
     stateful: db
-    failover: automatic
+    failover: {{mode: automatic, after: 0s}}
     no_primary_hold: 5s
     hooks: {{fence: {{exec: [/bin/false]}}, promote: {{exec: [/bin/false]}}}}
     endpoints: {{east: {{addresses: [$east]}}, west: {{addresses: [$west]}}}}

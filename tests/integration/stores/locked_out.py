@@ -27,7 +27,7 @@ services:
     application: web
     stateful: pg
     endpoints: {east: {addresses: [$east]}, west: {addresses: [$west]}}
-    failover: automatic
+    failover: {mode: automatic, after: 0s}
     no_primary_hold: $hold
     hooks: {fence: {exec: [/bin/sh, -c, "echo pg fenced >> $notes"]}, promote: {exec: [/bin/sh, -c, "echo pg promoted >> $notes"]}}
   my.gtm.example.com:
@@ -35,7 +35,7 @@ services:
     application: web
     stateful: my
     endpoints: {east: {addresses: [$east]}, west: {addresses: [$west]}}
-    failover: automatic
+    failover: {mode: automatic, after: 0s}
     no_primary_hold: $hold
     hooks: {fence: {exec: [/bin/sh, -c, "echo my fenced >> $notes"]}, promote: {exec: [/bin/sh, -c, "echo my promoted >> $notes"]}}
 """

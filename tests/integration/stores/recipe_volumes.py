@@ -59,7 +59,7 @@ services:
   shop.gtm.example.com:
     policy: {{type: active_passive, follow: primary}}
     standby: cold
-    failover: automatic
+    failover: {{mode: automatic, after: 0s}}
     hooks: {{fence: {{exec: [/bin/sleep, "30"]}}, promote: {{exec: [/usr/bin/touch, {self.promoted}]}}}}
     application: web
     stateful: {DRBD}

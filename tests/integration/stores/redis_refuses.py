@@ -12,9 +12,10 @@ checks:
 services:
   cache.gtm.example.com:
     policy: {type: active_passive, follow: primary}
+    application: {type: tcp, port: $port}
     stateful: cache
     endpoints: {east: {addresses: [$east]}, west: {addresses: [$west]}}
-    failover: automatic
+    failover: {mode: automatic, after: 0s}
     no_primary_hold: 5s
     hooks:
       fence:   {exec: [/bin/sh, -c, "echo fence >> $notes"], timeout: 5s}

@@ -26,7 +26,7 @@ checks:
   nats:      {type: nats, port: $nats}
   patroni:   {type: patroni, port: $patroni, max_lag: 10s}
   commits:   {type: postgres, port: $postgres, user: postgres}
-  copy:      {type: patroni, port: $copy}
+  copy:      {type: patroni, port: $copy, role: any}
 services:
   etcd.gtm.example.com: {policy: weighted, stateful: etcd, endpoints: {east: {addresses: [$etcds]}}}
   full.gtm.example.com: {policy: weighted, stateful: etcd_full, endpoints: {east: {addresses: [$fulls]}}}
@@ -35,9 +35,10 @@ services:
   copy.gtm.example.com: {policy: weighted, stateful: copy, endpoints: {east: {addresses: [$copies]}}}
   shop.gtm.example.com:
     policy: {type: active_passive, follow: primary}
+    application: {type: tcp, port: $patroni}
     stateful: {all: [patroni, {check: commits, required: false}]}
     endpoints: {east: {addresses: [$shop1]}, west: {addresses: [$shop2]}}
-    failover: automatic
+    failover: {mode: automatic, after: 0s}
     hooks: {fence: {exec: [/bin/sh, -c, "echo fenced >> $notes"]}, promote: {exec: [/bin/sh, -c, "echo promoted >> $notes"]}}
 """
 SHOP = "shop.gtm.example.com"
