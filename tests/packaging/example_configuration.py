@@ -16,6 +16,7 @@ SERVICE = "www.example.com"
 BASE = """
 zones: {example.com: {nameservers: {ns1: [192.0.2.53]}}}
 datacenters: {east: {}, west: {}}
+self_doubt: {references: ["tcp://203.0.113.9:53"]}
 checks: {web: {type: http}}
 """
 BASE_SERVICE = """
@@ -29,7 +30,6 @@ stateful: {type: postgres, max_lag: 10s}
 """
 BASE_CLUSTER = """
 node: {name: ns1}
-self_doubt: {references: ["tcp://203.0.113.9:53"]}
 cluster:
   name: example
   no_quorum: hold
