@@ -69,9 +69,9 @@ class NameServer:
         setup, timing = self.store.setup, self.store.setup.timing
         endpoints: dict[str, object] = {site: {"addresses": [address(site)]} for site in setup.sites}
         second = {"addresses": [address(READER_SITE)], "targets": {"db": [address(READER_SITE), address(READER)]}}
-        failover = {"mode": "automatic", "after": "0s"} if setup.immediate else "automatic"
         service: dict[str, object] = {
-            "policy": {"type": "active_passive", "follow": "primary", "order": setup.sites}, "failover": failover if setup.automatic else "approval",
+            "policy": {"type": "active_passive", "follow": "primary", "order": setup.sites},
+            "failover": {"mode": "automatic", "after": "0s"} if setup.automatic else "approval",
             "application": "web", "stateful": "db", "endpoints": endpoints | ({READER_SITE: second} if setup.reader else {}),
             "hooks": {step: {"exec": [str(WRAPPER), str(self.store.logs), str(self.hooks / f"{step}.sh")], "timeout": f"{seconds}s"}
                       for step, seconds in HOOK_TIMEOUTS.items() if (self.hooks / f"{step}.sh").exists()}}

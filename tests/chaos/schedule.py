@@ -70,7 +70,6 @@ class Setup:
     write_test: bool = False     # the postgres check has that key, without which a node of 0.6.0 runs no write test
     timing: Timing = SHORT
     cluster: ClusterSetup | None = None
-    immediate: bool = True  # sets `failover.after` to 0s. Releases before 0.6.0 lack that key.
 
     def __str__(self) -> str:
         options = [name for name in ("cascade", "slots", "pgbouncer", "reader", "logical_slot", "archive", "deep_check", "hidden_switch", "orderly", "on_call")

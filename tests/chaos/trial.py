@@ -14,7 +14,7 @@ from . import application, page_rules, pager, recovery_rules
 from .clients import Clients
 from .events import Events
 from .final_rules import FINAL, left_behind
-from .history import CLIENT, DEFAULT_AFTER, History
+from .history import CLIENT, History
 from .hook_log import HookLog
 from .interruption_rules import is_unattended
 from .name_server import Fairway, NameServer
@@ -39,8 +39,7 @@ class Trial:
         setup = schedule.setup
         self.store, self.schedule, self.programs, self.errors = store, schedule, programs, list[str]()
         self.history = History(setup.sites, setup.timing, setup.synchronous, setup.cascade, passes={site: [] for site in setup.sites}, on_call=setup.on_call,
-                               unseen=(*store.unseen, "full_disk"), reader=setup.reader, rewinds=store.runbook != "mysql",
-                               failover_after=0 if setup.immediate else DEFAULT_AFTER)
+                               unseen=(*store.unseen, "full_disk"), reader=setup.reader, rewinds=store.runbook != "mysql")
         self.power = Power(store, Network(setup.sites, self._machines(), store.port, (int(str(store.check()["port"])),), setup.reader), self.history)
         self.server, self.events = self._fairway(programs, hooks)
         self.clients, self.hook_log = Clients(store, self.history, self.server.addresses), HookLog(store.logs, self.history.hooks)

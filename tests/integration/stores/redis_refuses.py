@@ -39,7 +39,7 @@ class World:
         self.sees(self.west, "pass", "ok", "role=standby")
 
     def last(self, server):
-        return next(m for m in self.fairway.status()["members"] if m["target"].startswith(server.address + ":"))["last"]
+        return next(m for m in self.fairway.status()["members"] if m["check"] == "cache" and m["target"].startswith(server.address + ":"))["last"]
 
     def sees(self, server, outcome, reason, text="", within=20):
         def matches():
