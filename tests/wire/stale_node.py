@@ -3,6 +3,7 @@
 
 import pathlib
 import shutil
+import socket
 import sys
 import time
 from collections.abc import Callable
@@ -72,6 +73,9 @@ class Stage:
         for node in nodes[1:]:
             shutil.copy(self.ns1.home / "zone.key", node.home)
         self.secondary.start("example", self.ns1.dns, self.ns2.dns)
+        # Two locations need a reference. This one times out, because one connection fills its queue.
+        self.reference = socket.create_server((lab.address(9), 0), backlog=0)
+        self.queued = socket.create_connection(self.reference.getsockname())
 
     def third(self, role: str) -> str:
         return f'ns3: {{datacenter: north, url: "https://{self.links["ns3"]}", role: {role}}}'
@@ -196,8 +200,9 @@ def _(stage: Stage) -> None:
 @story("of two nodes, the one that has offered last keeps the zone over restarts and further changes", stop=True)
 def _(stage: Stage) -> None:
     stage.ns3.stop()
+    references = 'self_doubt: {references: ["tcp://%s:%d"]}' % stage.reference.getsockname()
     for node in (stage.ns1, stage.ns2):
-        node.configure(CONFIG, third="", references=f"self_doubt: {{references: ['tcp://{node.words['http']}']}}").reload()
+        node.configure(CONFIG, third="", references=references).reload()
     for node in (stage.ns2, stage.ns1):
         node.stop()
         node.start()
