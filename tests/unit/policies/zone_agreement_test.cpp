@@ -60,7 +60,7 @@ ClusterView view_of(const std::vector<ZoneStatus>& others) {
 }
 
 OfferVerdict verdict(const ZoneStatus& own, const ClusterView& view) {
-    return judge_offer(apex(), own.digest.value_or(ZoneDigest()).value(), own.last, own.offers, view);
+    return judge_offer(apex(), own.digest.value(), own.last, own.offers, view);
 }
 
 bool offers(const ZoneStatus& own, const std::vector<ZoneStatus>& others) {
@@ -138,8 +138,7 @@ TEST_CASE("nodes that reach each other always offer exactly one content") {
         std::set<std::uint64_t> offered;
         for (std::size_t n = 0; n < nodes.size(); ++n) {
             std::ranges::rotate(nodes, nodes.begin() + 1);
-            if (offers(nodes[0], {nodes.begin() + 1, nodes.end()}))
-                offered.insert(nodes[0].digest.value_or(ZoneDigest()).records);
+            if (offers(nodes[0], {nodes.begin() + 1, nodes.end()})) offered.insert(nodes[0].digest.records);
         }
         REQUIRE(offered.size() == 1);
     }
