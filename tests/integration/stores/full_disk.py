@@ -5,6 +5,7 @@ import contextlib
 import ctypes
 import shutil
 import subprocess
+from typing import Any
 
 from world import HEAD, SHOP, Fairwayd, Lab, check, equal, story, tell, wait_until
 from lab.pki import authority, issue
@@ -14,11 +15,13 @@ CLONE_NEWNS = 0x20000
 CONFIG = HEAD + f"""
 checks:
   db: {{type: postgres, port: $port, user: fairway, dbname: postgres, max_lag: 10s, timeout: 10s}}
+  reads: {{type: postgres, port: $port, user: fairway, dbname: postgres, max_lag: 10s, timeout: 10s, role: any}}
+  port: {{type: tcp, port: $port}}
 services:
-  a-reader.gtm.example.com: {{policy: weighted, stateful: db, endpoints: {{east: {{addresses: [$east]}}, west: {{addresses: [$west]}}}}}}
+  a-reader.gtm.example.com: {{policy: weighted, stateful: reads, endpoints: {{east: {{addresses: [$east]}}, west: {{addresses: [$west]}}}}}}
   {SHOP}:
     policy: {{type: active_passive, follow: primary}}
-    application: {{type: tcp, port: $port}}
+    application: port
     stateful: db
     failover: {{mode: automatic, after: 0s}}
     no_primary_hold: 5s
@@ -41,9 +44,13 @@ class World:
         self.west = Postgres(lab, "west", west, port).start_standby(self.east)
         self.fairway = Fairwayd(lab, CONFIG, port=port, east=east, west=west).start()
 
+    def probes(self) -> list[dict[str, Any]]:
+        """Those of the databases."""
+        return [m for m in self.fairway.status()["members"] if m["check"] != "port"]
+
     def result(self) -> tuple[str, ...]:
         """The outcome and the reason of the primary's latest probe."""
-        last = next(m["last"] for m in self.fairway.status()["members"] if m["datacenter"] == "east")
+        last = next(m["last"] for m in self.probes() if m["datacenter"] == "east")
         return (last["outcome"], last["reason"]) if last else ()
 
     def alarm(self, name: str) -> str:
@@ -52,8 +59,8 @@ class World:
 
 @story("without `write_test` in the file, a full disk raises cannot_commit, and starts no failover")
 def _(world: World) -> None:
-    wait_until("the primary has passed", lambda: all(m["passes"] >= 2 for m in world.fairway.status()["members"]), 30)
-    equal(len(world.fairway.status()["members"]), 2, "the probes, which the services with and without `follow` share")
+    wait_until("the primary has passed", lambda: all(m["passes"] >= 2 for m in world.probes()), 30)
+    equal(len(world.probes()), 2, "the probes, which the services with and without `follow` share")
     equal(world.alarm("cannot_commit") + world.alarm("incomplete_check"), "", "the alarms of a healthy primary")
     with contextlib.suppress(OSError), open(world.disk / "filler", "wb", buffering=0) as filler:
         while True:
@@ -66,7 +73,7 @@ def _(world: World) -> None:
 def _(world: World) -> None:
     world.fairway.configure(CONFIG.replace("timeout: 10s", "timeout: 9s"))
     world.fairway.ctl("reload")
-    wait_until("the new check has passed twice", lambda: all(m["passes"] >= 2 for m in world.fairway.status()["members"]), 30)
+    wait_until("the new check has passed twice", lambda: all(m["passes"] >= 2 for m in world.probes()), 30)
     check(world.alarm("cannot_commit") != "" and "cannot-commit-over" not in world.fairway.log(), "the alarm has ended")
 
 
@@ -87,8 +94,8 @@ def _(world: World) -> None:
     def tests_after(config: str) -> int:
         """Each test is denied, and so logged. No earlier result is remembered for this database."""
         world.fairway.configure(config.replace("dbname: postgres", "dbname: other, interval: 200ms")).reload()
-        passes = world.fairway.status()["members"][0]["passes"]
-        wait_until("the check passes", lambda: world.fairway.status()["members"][0]["passes"] >= passes + 3, 15)
+        passes = world.probes()[0]["passes"]
+        wait_until("the check passes", lambda: world.probes()[0]["passes"] >= passes + 3, 15)
         return int(world.east.process.log.read_text().count('temporary tables in database "other"'))
 
     world.east.sql("CREATE DATABASE other")
