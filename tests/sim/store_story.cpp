@@ -23,12 +23,13 @@ std::string store_cluster_keys(NameServers servers) {
 
 std::string StoreSetup::yaml() const {
     constexpr std::array kinds{"mysql, user: fairway", "cassandra", "kafka"};
+    const bool is_ordered = product == StoreProduct::galera && service.find("active_passive") != service.npos;
     return top + with_references + R"(datacenters: {east: {region: r1}, west: {region: r2}, eu: {region: r3}}
 clients: {networks: {198.19.1.0/24: {region: r1}, 198.19.2.0/24: {region: r2}, 198.19.3.0/24: {region: r3}}}
 checks:
   web: {type: http, port: 8080, rise: 2, hold_down: 0s}
   store: {port: 7000, rise: 2, hold_down: 0s, type: )" +
-           kinds.at(static_cast<std::size_t>(product)) + check + R"(}
+           kinds.at(static_cast<std::size_t>(product)) + check + (is_ordered ? ", role: any" : "") + R"(}
 services:
   api.gtm.example.com: {)" +
            service + R"(, application: web, stateful: store,

@@ -22,8 +22,6 @@ StoreSetup draw_store_setup(Random& r) {
             "policy: {type: active_passive, order: [east, west, eu]}, failover: auto, failback: auto"});
     setup.service += one_of(r, {"", ", consistency: strong", ", consistency: eventual"});
     setup.check = one_of(r, {"", ", interval: 3s", ", interval: 5s, timeout: 2s"});
-    if (setup.product == galera && setup.service.find("active_passive") != std::string::npos)
-        setup.check += ", role: any";
     if (setup.product == galera && r.chance(0.3)) setup.top = "rules: {min_datacenters: 3}\n";
     return setup;
 }
