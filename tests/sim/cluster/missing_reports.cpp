@@ -168,3 +168,28 @@ TEST_CASE("L3a: a site is not missing while another node receives its reports") 
     run(1min, {"ns1"});
     CHECK(all_answer("east"));
 }
+
+TEST_CASE("L3a: the survivor of a pair leaves the lost site, and both nodes agree after a partition") {
+    for (const bool is_lost : {true, false}) {
+        CAPTURE(is_lost);
+        ClusterStory s(reported_shop() + with_references, {{"ns1", "east"}, {"ns2", "west"}}, as_pair);
+        const auto run = [&](Duration time) {
+            for (const auto until = s.now() + time; s.now() < until; s.runs(5s)) {
+                s.push("ns1", "says", "east", {});
+                s.push("ns2", "says", "west", {});
+            }
+        };
+        s.runs(1s);
+        run(2min);
+        REQUIRE(s.answers("ns2", "shop") == "east");
+        s.compare_answers(false);
+        s.allow_outages();
+        is_lost ? s.kill("east") : s.cut_streams();
+        run(1min);
+        CHECK(s.answers("ns2", "shop") == "west");
+        is_lost ? s.revive("east") : s.mend_streams();
+        run(3min);
+        CHECK(s.answers("ns1", "shop") == "east");
+        CHECK(s.answers("ns2", "shop") == "east");
+    }
+}

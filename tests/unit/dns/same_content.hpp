@@ -15,8 +15,8 @@ inline bool same_content(const ServiceAnswers& a, const ServiceAnswers& b) {
     };
     if (a.bytes() != b.bytes() || a.has_classes() != b.has_classes()) return false;
     if (std::memcmp(content(a), content(b), a.bytes() - skipped) != 0) return false;
-    return !a.has_classes() || (a.classes().table() == b.classes().table() &&
-                                a.classes().round_trips() == b.classes().round_trips());
+    return !a.has_classes() ||
+           a.classes().has(b.classes().table(), b.classes().round_trips(), b.classes().guard());
 }
 
 } // namespace fairway::dns
