@@ -89,11 +89,13 @@ TEST_CASE("a promote that says it worked moves nothing: only the role does") {
 
 TEST_CASE("L18: a fence that is not required may fail without stopping anything") {
     Drill s{sites(
-        2, {{"shop", follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], required: false}, "
+        2, {{"shop", follow + "failover: {mode: approval, after: 0s}\nhooks: {fence: {exec: [/srv/fence], required: false}, "
                               "promote: {exec: [/srv/promote]}}\n"}})};
     s.program(Hook::Step::fence).failure = "exit status 1";
     s.runs(1min);
     s.kill("east");
+    s.runs(1min);
+    REQUIRE(s.approve(s.waiting_switch("shop")).accepted);
     s.runs(1min);
     CHECK(s.runbook().text() == "fence east, promote west");
     CHECK(s.answers("shop") == "west");

@@ -11,14 +11,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-std::string with_all_hooks(const std::string& fence = "") {
-    return follow + "failover: {mode: automatic, after: 0s}\nno_primary_hold: 20s\nhooks: {fence: {exec: [/srv/fence]" + fence +
+std::string with_all_hooks() {
+    return follow + "failover: {mode: automatic, after: 0s}\nno_primary_hold: 20s\nhooks: {fence: {exec: [/srv/fence]"
            "}, promote: {exec: [/srv/promote]}, preflight: {exec: [/srv/preflight]}, rejoin: {exec: "
            "[/srv/rejoin]}, "
            "after_failover: {exec: [/srv/after]}}\n";
 }
 
-/// One of two name servers without a cluster.
+/// The only Fairway of a zone that lists two name servers.
 std::string on_node(const std::string& node, const std::string& keys = with_all_hooks()) {
     return sites(
         2, {{"shop", keys}},
@@ -30,11 +30,6 @@ policies::WhatIf::ServiceLine predicted(const Story& s, const std::string& lost)
     policies::WhatIfQuestion question{.lose = {lost}};
     policies::add_observed(question, s.report());
     return policies::what_if(s.engine(), question, s.clock()).services.front();
-}
-
-std::size_t changing_hooks(Story& s) {
-    return static_cast<std::size_t>(std::ranges::count_if(
-        s.runbook().runs(), [](const Run& r) { return r.step != Hook::Step::preflight; }));
 }
 
 } // namespace
@@ -85,12 +80,6 @@ TEST_CASE("G6: a preflight that cannot fence an unreachable machine ends readine
         s.runs(6min);
         CHECK(s.report("shop").automatic_off == "");
     }
-    SUBCASE("the fence is not required") {
-        s.reload(
-            on_node("{name: ns2, datacenter: west, runbook: true}", with_all_hooks(", required: false")));
-        s.runs(10s);
-        CHECK(s.report("shop").automatic_off == "");
-    }
     SUBCASE("a switchover") {
         REQUIRE(s.move("shop", "west").accepted);
         s.runs(1min);
@@ -100,51 +89,6 @@ TEST_CASE("G6: a preflight that cannot fence an unreachable machine ends readine
         s.database("east").crash();
         s.runs(1min);
         CHECK(s.answers("shop") == "west");
-    }
-}
-
-TEST_CASE("L17: a node with `runbook: false` starts no failover, and runs the hooks after an approval") {
-    Drill s{on_node("{name: ns2, datacenter: west, runbook: false}")};
-    s.runs(2min);
-    CHECK(s.report("shop").automatic_off.find("runbook: false") != std::string::npos);
-    s.kill("east");
-    s.runs(5min);
-    CHECK(changing_hooks(s) == 0);
-    CHECK(alarm_text(s, "approval").find("Approve on ns2 only if that one is down") != std::string::npos);
-    SUBCASE("the other name server is down") {
-        REQUIRE(s.approve(s.waiting_switch("shop")).accepted);
-        s.runs(1min);
-        CHECK(s.answers("shop") == "west");
-        s.revive("east");
-        s.runs(2min);
-        CHECK(s.runbook().runs().size() >= 4);
-        CHECK(s.report().alarms.empty());
-    }
-    SUBCASE("the other name server fails over") {
-        s.database("west").promote();
-        s.runs(1min);
-        CHECK(s.answers("shop") == "west");
-        CHECK_FALSE(s.alarm("approval"));
-        s.revive("east");
-        s.runs(2min);
-        CHECK(changing_hooks(s) == 0);
-    }
-}
-
-TEST_CASE("L17: a node with `runbook: false` offers no approval during another's switchover") {
-    Drill s{on_node("{name: ns2, datacenter: west, runbook: false}")};
-    s.runs(2min);
-    s.database("east").fence();
-    CHECK_FALSE(s.runs_until([&] { return s.alarm("approval"); }, 19s));
-    CHECK(s.report("shop").failing);
-    SUBCASE("the switchover ends") {
-        s.database("west").promote();
-        CHECK_FALSE(s.runs_until([&] { return s.alarm("approval"); }, 1min));
-        CHECK(s.answers("shop") == "west");
-    }
-    SUBCASE("nobody promotes within no_primary_hold") {
-        s.runs(10s);
-        CHECK(s.alarm("approval"));
     }
 }
 

@@ -41,20 +41,21 @@ TEST_CASE("a hold-down under way goes on through a reload") {
 
 TEST_CASE("L17: a reload that removes the target of a running hook begins no other switch beside it") {
     std::string shop =
-        follow + "failover: {mode: automatic, after: 0s}\nhooks: {promote: {exec: [/srv/promote], timeout: 60s}}\n";
+        follow + "failover: {mode: automatic, after: 0s}\n" +
+        "hooks: {fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote], timeout: 60s}}\n";
     Drill s{sites(3, {{"shop", shop}})};
     s.program(fairway::Hook::Step::promote).takes = 30s;
     s.runs(1min);
     // given: east is dead, and west, which is next, is being promoted
     s.kill("east");
-    REQUIRE(s.runs_until([&] { return s.runbook().runs().size() == 1; }, 1min));
+    REQUIRE(s.runs_until([&] { return s.runbook().runs().size() == 2; }, 1min));
     std::string to = s.runbook().runs().front().to;
     // when the datacenter being promoted is taken out of the configuration
     REQUIRE(to == "west");
     s.reload(sites_with(3, {"shop", shop}, "east: {addresses: [10.1.0.1]}\neu: {addresses: [10.3.0.1]}\n"));
     s.runs(20s);
     // then eu is not promoted while the hook for west still runs
-    CHECK(s.runbook().runs().size() == 1);
+    CHECK(s.runbook().runs().size() == 2);
     CHECK_FALSE(s.failover("shop", "eu").accepted);
 }
 

@@ -129,20 +129,6 @@ TEST_CASE("what-if knows that a service follows its database to a site without a
         CHECK(line.fate == (line.name.starts_with("api") ? WhatIf::Fate::nowhere : WhatIf::Fate::runbook));
 }
 
-TEST_CASE("what-if knows that the loss of a site ends the wait for an approval") {
-    std::string keys = automatic;
-    keys.replace(keys.find("timeout: 10s"), 12, "timeout: 10s, required: false");
-    Drill s{sites(2, {{"shop", keys}}, with_references)};
-    s.runs(1min);
-    s.application("east", saying::status(503));
-    s.runs(2min);
-    REQUIRE(s.waiting_switch("shop") != "");
-    CHECK(after_loss(s, "east").services[0].fate == WhatIf::Fate::runbook);
-    s.kill("east");
-    s.runs(1min);
-    CHECK(s.answers("shop") == "west");
-}
-
 TEST_CASE("what-if applies on_no_primary where automatic failover is not ready") {
     Drill s{sites(2, {{"shop", automatic + standby_meanwhile}},
                   with_references + "node: {name: ns1, datacenter: east}\n")};
@@ -225,7 +211,7 @@ TEST_CASE("L15: an application that returns later than its database has no_prima
 }
 
 TEST_CASE("L17: a target that fails during its promotion gets the clients when it returns") {
-    Drill s{sites(2, {{"www", ordered("east, west") + "failback: manual\n" + hooks}}, with_references)};
+    Drill s{sites(2, {{"www", ordered("east, west") + "failover: automatic\n" + hooks}}, with_references)};
     s.program(Hook::Step::promote).takes = 9s;
     s.runs(1min);
     s.application("east", saying::refused());
