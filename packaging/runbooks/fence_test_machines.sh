@@ -29,7 +29,7 @@ process_space() { echo "$(</proc/sys/kernel/random/boot_id) $(readlink /proc/sel
 
 # Runs on the machine. The name server that runs the test is recognized by its addresses, and any other also by its process.
 describe_machine() { # PROCESS_SPACE of the test
-    echo "@reached 1"
+    printf '\n@reached 1\n'
     echo "@names $HOSTNAME ${HOSTNAME%%.*} $(hostname -I 2>/dev/null)"
     if [[ -S /run/fairway/control.sock ]] || { [[ $(process_space) != "$1" ]] && grep -qsx fairwayd /proc/[0-9]*/comm; }; then
         echo "@name_server 1"

@@ -1,12 +1,26 @@
 # shellcheck shell=bash disable=SC2004,SC2034,SC2154
 # Runs a function on a database machine. on_machine.sh is the other side.
 
-# Only its messages show why ssh has exited with 255, so it must not be quiet. A script of that name is a wrapper, not ssh.
+# Only its messages show why ssh has exited with 255, and that about a server that stops responding has the level INFO.
+# So this removes the options that suppress or divert them: -q, -y and -E FILE, also where they follow other letters.
+unmute_ssh() {
+    local letters rest
+    set -- "${remote[@]}"
+    remote=("$1" -o LogLevel=INFO)
+    while shift && (($#)); do
+        [[ $1 =~ ^-([46AaCfGgKkMNnqsTtVvXxYy]*)(.*) ]] || { remote+=("$1"); continue; }
+        letters=${BASH_REMATCH[1]//[qy]/} rest=${BASH_REMATCH[2]}
+        [[ $rest != E ]] || shift
+        [[ $rest == E* ]] || letters+=$rest
+        [[ ! $letters ]] || remote+=("-$letters")
+    done
+}
+
+# A script of that name is a wrapper, not ssh.
 is_ssh=''
 if [[ /${remote[0]:-} == */ssh ]] && path=$(type -P "${remote[0]}") && LC_ALL=C read -r -n 4 magic <"$path" && [[ $magic == ?ELF ]]; then
-    is_ssh=1 words=("${remote[0]}" -o LogLevel=ERROR)
-    for word in "${remote[@]:1}"; do [[ $word == -q ]] || words+=("$word"); done
-    remote=("${words[@]}")
+    is_ssh=1
+    unmute_ssh
 fi
 
 # The command that gets the name of each fact as soon as it arrives.
@@ -14,10 +28,11 @@ on_fact=:
 
 # Runs a command on a machine, and passes standard input on. The command must enforce the time limit, too, so that nothing is still
 # running when the next hook starts on another name server. It must first print "@reached 1": what precedes that is from ssh.
+# That may be the server's banner, which can be long and need not end with a newline.
 # Lines "@NAME VALUE" go to the associative array `fact`. The others are printed, and kept in $said.
 # On failure $problem is a sentence about NAME, and $outcome is one of:
 #   unreachable  the machine does not respond      closed  it responds, but accepts no ssh connection
-#   hung         the call did not end in time      failed  anything else, including every local cause
+#   hung         the login or the call hangs       failed  anything else, including every local cause
 remote_call() { # NAME HOST SECONDS COMMAND
     local end=$((SECONDS + $3 + 1)) stream caller line messages=''
     fact=() said='' outcome=failed
@@ -51,21 +66,23 @@ remote_call() { # NAME HOST SECONDS COMMAND
 classify() { # NAME HOST MESSAGES_OF_SSH
     local status=${fact[status]:-124} last=${said##*$'\n'}
     local dead='(connect to host .*|connect failed): (Connection timed out|Operation timed out|No route to host|Host is down|Network is unreachable)'
-    dead+='|timed out during banner exchange|Connection to .* timed out|Timeout, server .* not responding'
+    dead+='|timed out during banner exchange|Connection to [^ ]+( port [0-9]+)? timed out'
+    local stalled='Timeout, server [^ ]+ not responding' messages=$3
+    ((${#messages} <= 400)) || messages=...${messages: -400}
     local closed='Connection (refused|reset|closed)|closed by remote host|Broken pipe|System is (booting up|going down)'
     if [[ ${fact[reached]:-} ]]; then
         case $status in
         124 | 137 | 143 | 255) outcome=hung problem="$1: the machine stopped responding or ran out of time${fact[doing]:+ while ${fact[doing]}}." ;;
         *) problem="$1: a command failed with status $status${last:+ ($last)}. Fix the cause and run the hook again." ;;
         esac
-    elif ((status == 124)); then
-        outcome=hung problem="$1: the machine did not respond in time${3:+ ($3)}."
-    elif [[ $status == 255 && ($3 =~ $dead || ! $3$is_ssh) ]]; then
-        outcome=unreachable problem="$1: the machine is unreachable${3:+ ($3)}."
+    elif [[ $status == 124 || ($status == 255 && ($3 =~ $stalled || ($is_ssh && ! $3))) ]]; then
+        outcome=hung problem="$1: the machine did not respond in time${3:+ ($messages)}."
+    elif [[ $status == 255 && ($3 =~ $dead || ! $3) ]]; then
+        outcome=unreachable problem="$1: the machine is unreachable${3:+ ($messages)}."
     else
         local suspects='remote and host'
         [[ $status != 255 || ! $3 =~ $closed ]] || outcome=closed suspects="its ssh server, and $suspects"
-        problem="$1: cannot run commands on $2 (status $status${3:+: ${3:0:400}}). Check $suspects in $configuration."
+        problem="$1: cannot run commands on $2 (status $status${3:+: $messages}). Check $suspects in $configuration."
     fi
 }
 
@@ -105,7 +122,7 @@ send_script() { # NAME HOST SECONDS SCRIPT
 run_on_machine() { # NAME HOST SECONDS FILES SETTINGS FUNCTION [ARGUMENT...]
     local seconds script file
     seconds=$(at_most "$3" 1)
-    printf -v script '{\necho "@reached 1"\nsite=%q seconds=%q token=%q\n%s\n%s\n' "$1" "$seconds" "$token" "$5" "$(declare -f check_token)"
+    printf -v script '{\necho\necho "@reached 1"\nsite=%q seconds=%q token=%q\n%s\n%s\n' "$1" "$seconds" "$token" "$5" "$(declare -f check_token)"
     for file in on_machine.sh $4; do script+=$(<"$hooks_directory/$file")$'\n'; done
     script+=$(printf '%q ' "${@:6}")$'\nreport "done" 1\n} </dev/null\n'
     if send_script "$1" "$2" "$seconds" "$script"; then

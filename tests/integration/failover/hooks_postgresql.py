@@ -168,7 +168,8 @@ def real_ssh(world: World) -> None:
 
     fence(1, "Connection refused", SECONDS_LEFT=22)
     (home / "sshd.conf").write_text(f"ListenAddress {address}:{port}\nHostKey {home}/host_key\nAuthorizedKeysFile {home}/authorized\n"
-                                    "StrictModes no\nPidFile none\nPasswordAuthentication no\n")
+                                    f"StrictModes no\nPidFile none\nPasswordAuthentication no\nBanner {home}/banner\n")
+    (home / "banner").write_text("Connection to this system is monitored, and idle sessions are timed out.\n" * 10 + "No newline follows.")
     sshd = Process(world.lab, "sshd", ["/usr/sbin/sshd", "-D", "-e", "-f", home / "sshd.conf"], user=USER.pw_name)
     wait_until("sshd listens", lambda: accepts(address, port), 10)
     fence(1, "Host key verification failed")
