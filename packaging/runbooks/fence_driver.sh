@@ -11,8 +11,9 @@ REORDER_SECONDS=25
 # The pause before an agent's next query or order grows by a second with each failure, up to this.
 LONGEST_PAUSE_SECONDS=5
 
-# The number of the current attempt of a failover, whether its latest one needs the power cut, and whether an order or cut_off has begun.
-attempt_number=0 needs_power_off='' is_powering_off=''
+# The number of the current attempt of a failover, whether its latest one needs the power cut, whether an order or cut_off has begun,
+# and whether an attempt has stopped a running primary.
+attempt_number=0 needs_power_off='' is_powering_off='' has_stopped_primary=''
 
 # ---- For fence_site
 
@@ -33,6 +34,9 @@ note_login() { notify_driver login; }
 found_primary=''
 note_writable_primary() { found_primary=1; notify_driver writable; }
 
+# Clients can no longer write. It counts only after note_writable_primary, in this attempt or an earlier one.
+note_stop() { notify_driver stopped; }
+
 # The target has received the final position of the stopped primary.
 note_delivery() { notify_driver delivered; }
 
@@ -42,6 +46,7 @@ note_fact() { # NAME
     case $1 in
     reached) [[ $machine_logins ]] || note_login ;;
     writable) note_writable_primary ;;
+    stopped) note_stop ;;
     esac
 }
 
@@ -81,16 +86,25 @@ begin_power_off() {
     report_power_off
 }
 
+# Fairway undoes a fence that fails after this. For the same reasons, it is printed at once and repeated at the end.
+report_stop() { [[ ! $has_stopped_primary ]] || echo "FAIRWAY_STOPPED_PRIMARY=$from"; }
+
+record_stop() {
+    [[ $found_primary && ! $has_stopped_primary ]] || return 0
+    has_stopped_primary=1
+    report_stop
+}
+
 end_fence() { # COMMAND... that prints the last line
     stop_jobs
+    report_stop
     if [[ $is_powering_off && $1 != fail ]]; then echo "FAIRWAY_POWERED_OFF=$from"; else report_power_off; fi
-    is_powering_off=''
+    is_powering_off='' has_stopped_primary=''
     "$@"
     exit 0
 }
 
 report_success() { # CONCLUSION
-    [[ ! $found_primary ]] || echo "FAIRWAY_STOPPED_PRIMARY=$from"
     [[ ! $found_primary || ! $is_delivered ]] || echo "FAIRWAY_DELIVERED=$from"
     echo "$1"
 }
@@ -114,7 +128,7 @@ lengthen_pause() { ((${pause[$1]:-0} == LONGEST_PAUSE_SECONDS)) || pause[$1]=$((
 # orders and cut_off, because an earlier order may still take effect.
 end_attempt() { # STATUS CONCLUSION
     local i needed=$needs_power_off
-    (($1 != 0)) || end_fence report_success "$2"
+    (($1 != 0)) || { has_stopped_primary=$found_primary; end_fence report_success "$2"; }
     cause=${2:-The fence of $from failed with status $1.} needs_power_off=''
     (($1 != HUNG)) || needs_power_off=1
     ((attempt_number > 1)) || [[ $needs_power_off ]] || end_fence fail "$cause"
@@ -147,6 +161,7 @@ apply_event() {
     login) [[ $i != "$attempt_number" || $attempt_state != running ]] || attempt_state=logged_in ;;
     attempt) end_attempt "${event_text%% *}" "$([[ $event_text != *' '* ]] || echo "${event_text#* }")" ;;
     writable) found_primary=1 ;;
+    stopped) record_stop ;;
     delivered) is_delivered=1 ;;
     state) apply_state "$i" "$event_text" ;;
     failed) note_failure "$i" "$event_text" ;;
@@ -277,7 +292,7 @@ drive_failover() {
     local -A usable=() is_off=()
     ((last_quarter < agents_end)) || last_quarter=$((agents_end - 1))
     { exec {hook_input}<&0; } 2>/dev/null || exec {hook_input}</dev/null
-    at_exit 'report_power_off; stop_jobs'
+    at_exit 'report_stop; report_power_off; stop_jobs'
     start_attempt
     ! has_cut_off || cut_off_state=waiting
     choose_agents

@@ -5,7 +5,9 @@
 #   describe                        reports @role (primary, standby, or none), and for a healthy one @lag in seconds and @system;
 #                                   or @unhealthy with the reason. A primary may report @read_only (true or false).
 #   inspect ROLE                    verifies what the other functions need, for preflight
-#   fence NO_LOSS, unfence
+#   fence NO_LOSS                   in a failover reports @writable for a primary that accepts writes, and then @stopped as soon as
+#                                   its application is stopped
+#   unfence
 #   final_state                     reports @final: what the standby must have in order to lose no write of this fenced primary
 #   prepare_copy NO_LOSS FINAL OBSTACLE
 #                                   the slow part of a promotion, after which no client writes yet. OBSTACLE is the reason why FINAL is

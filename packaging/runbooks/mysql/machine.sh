@@ -240,6 +240,7 @@ fence() { # PLANNED
     if ! { [ -z "$mariadb" ] || echo "$locking" | replace "$data/fairway.sql"; } || ! store; then
         [ -z "$1" ] || fail "cannot store the fence in $data"
         kill_server
+        report stopped 1
         hung "the server was killed, but the fence cannot be stored in $data"
     fi
     obtain read_only "the server's options" configured 'read[-_]only'
@@ -250,6 +251,7 @@ fence() { # PLANNED
     fi
     [ -z "$1" ] || fail "the server did not become read-only: a commit may be waiting for a replica"
     kill_server
+    report stopped 1
     echo "the server of $site is stopped, and will start read-only"
 }
 

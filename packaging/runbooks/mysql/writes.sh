@@ -64,6 +64,7 @@ stop_writes() { # STATEMENTS that lock the privileged accounts
         ((round < 3)) && end_sessions || return
         ! sql "SET SESSION lock_wait_timeout = 3; SET GLOBAL $READ_ONLY = ON" || break
     done
+    report stopped 1
     [ -n "$mariadb" ] || sql 'RESET PERSIST IF EXISTS read_only; RESET PERSIST IF EXISTS super_read_only' || return
     end_sessions || return
     for round in {1..15}; do

@@ -77,6 +77,7 @@ stop_server() {
     "$bin/pg_ctl" stop -D "$data" -m fast -t 5 -s >/dev/null 2>&1 || true
     [[ $was_writable ]] && ! is_ready || return 0
     report writable 1
+    report stopped 1
     if has_shut_down && capture output "$bin/pg_controldata" -D "$data" && [[ $output =~ $pattern ]]; then
         final=" at ${BASH_REMATCH[2]} on timeline ${BASH_REMATCH[3]} of system ${BASH_REMATCH[1]}"
     fi

@@ -171,6 +171,7 @@ stop_database() {
 # With standby.signal the server accepts no write, whoever starts it.
 shut_down() { # STATE
     run_setting stop_application
+    report stopped 1
     [[ ! -d $data ]] || make_standby "$data" || stop_with hung "The fence cannot be stored in $data."
     set_state "$1"
     stop_database

@@ -96,7 +96,9 @@ demote() {
 fence() { # NO_LOSS
     local said
     unwritable=hung lock
+    if [[ ! $1 && $(patience=3 read_image && echo "$primary") == true ]]; then report writable 1; fi
     run_setting stop_application
+    report stopped 1
     if [[ $1 ]]; then
         demote
     elif ! said=$(patience=10 demote); then

@@ -15,6 +15,7 @@ from lab import Lab, check, equal, story, tell, wait_until
 from lab.runbook import markers
 
 POWERED_OFF = "FAIRWAY_POWERED_OFF=east\n"
+RETAINED = 4096  # bytes of a hook's output that the daemon keeps
 
 
 class World(hooks_postgresql_world.World):
@@ -129,6 +130,27 @@ def _(w: World) -> None:
     output = w.end_fence(w.begin_fence(f"{loses_connection}\n" + w.agents.agent("a", WORKS, more="query=false")))
     check("does not run" in output, output)
     equal(markers(output, "east"), ["STOPPED_PRIMARY", "DELIVERED"], f"{output}\nthe markers")
+
+
+@story("a fence that fails or is killed after it has stopped a running primary reports that, also after a long output")
+def _(w: World) -> None:
+    w.agents.reset()
+    loses_connection = f'drop() {{ {w.remote} "$@" | sed "/^@result/,\\$d"; return 255; }}; remote=(drop)\n'
+    for settings in ("unset -f cut_off", w.agents.cut_off("seq 5000; false")):
+        east, west = w.pair()
+        output = w.hook("fence", east, west, 1, "make sure that the databases of east are off", loses_connection + settings)
+        equal(markers(output[-RETAINED:], "east"), ["STOPPED_PRIMARY"], f"{output}\nthe markers")
+    output = w.hook("fence", east, west, 1, conf=loses_connection + "unset -f cut_off")
+    equal(markers(output, "east"), [], f"{output}\nthe markers for a server that was stopped before")
+    for number, noise in ((signal.SIGKILL, ":"), (signal.SIGTERM, "seq 5000")):
+        w.pair()
+        w.agents.reset()
+        fence = w.begin_fence(loses_connection + w.agents.cut_off(f"{noise}; touch begun; sleep 200"))
+        wait_until("cut_off begins", (w.agents.state / "begun").exists, 40)
+        os.killpg(fence.pid, number)
+        output = fence.communicate(timeout=20)[0]
+        equal(markers(output[-RETAINED:], "east"), ["STOPPED_PRIMARY"], f"{output}\nthe markers after {number.name}")
+        w.agents.await_end()
 
 
 @story("a fence succeeds although the time of the comparison ends between the target's error and its exit status")

@@ -294,6 +294,10 @@ def _(world: World) -> None:
     world.take_backup("west")
     restart_with("max_locks_per_transaction = 70\nmax_prepared_transactions = 3")
     check(east.accepts(6), "a write")
+    for setting, expected in (("stop_application", []), ("stop_command", ["STOPPED_PRIMARY"])):
+        output = world.hooks.run("fence", "east", "west", 1, f"{setting}[east] exited", f"{setting}[east]=false")
+        equal(markers(output, "east"), expected, f"the markers after a failed {setting}")
+    world.hooks.run("unfence", "east", "west")
     for expected in (["STOPPED_PRIMARY"], []):
         equal(markers(world.hooks.run("fence", "east", "west"), "east"), expected, "the markers")
     # The old primary's WAL stands for an archive.

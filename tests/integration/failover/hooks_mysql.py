@@ -273,6 +273,10 @@ def _(w: World) -> None:
         check(waits and not running.result(), "the fence waits until the relay log has everything")
     check(not fence(), "east is fenced already")
     w.hooks.run("unfence", "east", "west")
+    loses_connection = f'unset -f cut_off; drop() {{ {w.hooks.home}/ssh "$@" | sed "/is read-only/,\\$d"; }}; remote=(drop)'
+    output = w.hooks.run("fence", "east", "west", 1, more=loses_connection)
+    equal((markers(output, "east"), w.accepts_write("east", "plain")), (["STOPPED_PRIMARY"], False), f"{output}\na fence that fails at its end")
+    w.hooks.run("unfence", "east", "west")
     w.settle("east", "west")
 
 

@@ -156,6 +156,16 @@ def _(w: World) -> None:
     w.settle(w.east, w.west, w.west2, w.north)
 
 
+@story("a fence that fails after the demotion reports the stopped primary", stop=True)
+def _(w: World) -> None:
+    w.hooks.ssh_fails("east1", "postgres@east1: Permission denied (publickey).")
+    output = w.hooks.run("fence", "east", "west", 1, "Permission denied")
+    w.hooks.ssh_fails("east1", None)
+    equal((markers(output, "east"), w.accepts_write(w.east)), (["STOPPED_PRIMARY"], False), f"{output}\nthe markers, and a write")
+    w.hooks.run("unfence", "east", "west")
+    w.settle(w.east, w.west, w.west2, w.north)
+
+
 @story("a planned switch to a cluster that lacks writes is refused and rolled back", stop=True)
 def _(w: World) -> None:
     w.stop_streaming(w.west)

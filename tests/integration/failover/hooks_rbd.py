@@ -22,7 +22,7 @@ from world import Lab, check, equal, story, tell, wait_until
 
 from lab.ceph import Ceph
 from lab.failing_calls import FailingCalls
-from lab.runbook import Runbook
+from lab.runbook import Runbook, markers
 
 IMAGE, SIZE = "rbd/shop", 128 << 20
 TIMEOUT = "ssh: connect to host east port 22: Connection timed out"
@@ -143,7 +143,9 @@ def _(world: World) -> None:
 @story("a failover from a reachable site loses no write", stop=True)
 def _(world: World) -> None:
     world.write("west", b"c")
-    world.hooks.run("fence", "west", "east")
+    equal(markers(world.hooks.run("fence", "west", "east", 1, more="stop_application[west]=false"), "west"), [], "the application still runs")
+    for expected in (["STOPPED_PRIMARY"], []):
+        equal(markers(world.hooks.run("fence", "west", "east"), "west"), expected, "the markers")
     world.hooks.run("promote", "west", "east", says="has the final snapshot")
     equal(world.read("east"), b"c", "the new primary")
     world.hooks.run("rejoin", "west", "east", says="replays the new primary")

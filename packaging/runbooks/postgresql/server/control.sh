@@ -128,8 +128,8 @@ stop_server() { # [SECONDS that the standbys get after the shutdown checkpoint] 
     if [[ $postmaster ]]; then
         kill -INT "$postmaster" 2>/dev/null || true
         if within 2 stopping; then
-            # A server that reacts to the signal does not hang. `fence` sets this variable.
-            [[ ! ${is_writable:-} ]] || report writable 1
+            # A server that reacts to the signal does not hang, and refuses writes. `fence` sets this variable.
+            [[ ! ${is_writable:-} ]] || { report writable 1; report stopped 1; }
             if within $((seconds < 40 ? seconds / 2 : 20)) checkpointed; then
                 if within "${1:-1}" stopped || await_senders "$senders_end"; then return; fi
             fi
