@@ -191,13 +191,12 @@ send_queries() {
 }
 
 # An agent that responds again may have returned together with its site, so its first order waits for an attempt that fails after that.
-# One that does not respond could deliver its order just when the site returns, so it gets none until the time runs short.
+# One that does not respond could deliver its order just when the site returns, so it gets none.
 is_order_due() { # NUMBER
     case ${stage[$1]} in
     ordering) ((now >= next_call[$1])) ;;
     cleared) [[ $needs_power_off ]] ;;
-    responded) false ;;
-    *) [[ $needs_power_off ]] && ((SECONDS >= last_quarter)) ;;
+    *) false ;;
     esac
 }
 
@@ -284,13 +283,12 @@ choose_agents() {
 
 drive_failover() {
     local advice="make sure that the databases of $from are off" cause='' obstacles='' is_complete='' cut_off_state=absent hook_input
-    # These two are in terms of $SECONDS. The other times are in milliseconds, like $now.
-    local agents_end=$((SECONDS + $(at_most "$(left)" 2))) last_quarter=$(((SECONDS + $(left)) * 3 / 4 + 1))
+    # This is in terms of $SECONDS. The other times are in milliseconds, like $now.
+    local agents_end=$((SECONDS + $(at_most "$(left)" 2)))
     local now=$((${EPOCHREALTIME//[!0-9]/} / 1000)) attempt_state attempt_start next_attempt is_delivered=''
     # By agent. Its stages are querying and pausing in turn, then responded, cleared (for its first order) and ordering.
     local stage=() next_call=() head_start_end=() share_end=() pause=() last_failure=() printed_failure=()
     local -A usable=() is_off=()
-    ((last_quarter < agents_end)) || last_quarter=$((agents_end - 1))
     { exec {hook_input}<&0; } 2>/dev/null || exec {hook_input}</dev/null
     at_exit 'report_stop; report_power_off; stop_jobs'
     start_attempt

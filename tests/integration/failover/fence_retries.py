@@ -72,17 +72,17 @@ def _(w: World) -> None:
     w.await_end()
 
 
-@story("an agent whose queries fail gets its first order in the last quarter, and delays neither the next agent nor cut_off")
+@story("an agent whose queries fail gets no order, and delays neither the next agent nor cut_off")
 def _(w: World) -> None:
-    begin = time.time()
-    orders = w.fence(w.agent("a", WORKS, more="query=[ -e off-a ]"), seconds=20)
-    check(orders["a"][0] - begin > 15, f"{orders} after {begin}")
     for query in (FAILS, HANGS):
+        w.reset()
+        output = w.hooks.run("fence", "east", "west", 1, "for db1 failed", w.agent("a", WORKS, more=f"query={query}"), seconds_left=10)
+        check(not w.orders() and ORDERED not in output, output)
         equal(list(w.fence(w.agent("a", WORKS, more=f"query={query}") + w.agent("b", WORKS), seconds=200)), ["b"], "the agents that were used")
         equal(list(w.fence(w.agent("a", WORKS, more=f"query={query}") + w.cut_off("true"), seconds=200)), ["cut_off"], "the methods that were used")
 
 
-@story("an agent whose query is slow or lost does not wait for the last quarter")
+@story("an agent whose query is slow or lost gets its order")
 def _(w: World) -> None:
     for query in ("[ -e off-a ] || sleep 7", "! mkdir once || sleep 200"):
         begin = time.time()
