@@ -3,7 +3,7 @@
 # order, and cut_off.
 #
 # A product defines fence_site, which makes one attempt to fence the whole site. It runs in a subshell without `set -e`, and ends with
-# `fenced`, `cannot_fence`, `fail` or `fail_as_call`.
+# `fenced`, `cannot_fence`, `fail` or `fail_as_call`, and in a switchover also with `refuse`.
 
 # A call may hang on one lost request, or only be slow. So it continues, and after this time another order starts beside it. Most agents
 # end earlier, after their power_timeout of 20 s.
@@ -314,6 +314,7 @@ run_fence() {
     [[ $no_loss || ! $may_cut_off ]] || drive_failover
     attempt_fence
     ((attempt_status != 0)) || end_fence echo "$conclusion"
+    ((attempt_status != 113)) || refuse "$conclusion"
     [[ $attempt_status != "$HUNG" || ! $no_loss ]] || fail "${conclusion%.}. A planned switch cuts nothing off: check the machine."
     fail "$conclusion"
 }

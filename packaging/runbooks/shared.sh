@@ -17,7 +17,7 @@ without_passwords() { # TEXT
 }
 
 fail() { without_passwords "$*" >&2; exit 1; }
-# For promote and failback: the target is still a standby. For rejoin: a site is down, and nothing was changed.
+# For promote and failback: the target is still a standby. For fence and rejoin: nothing was changed.
 refuse() { without_passwords "$*" >&2; exit 113; }
 
 # For preflight: names the server that `promote` will act on.

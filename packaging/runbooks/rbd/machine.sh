@@ -88,6 +88,36 @@ inspect() { # ROLE
     fi
 }
 
+take_snapshot() { # [OPTION...]
+    local said
+    said=$(rbd mirror image snapshot "$@" "$image" 2>&1) || fail "rbd mirror image snapshot failed: ${said:-timeout}"
+    echo "@snapshot ${said##*Snapshot ID: }"
+}
+
+# rbd-mirror watches the primary's image. If it has just lost its link, the request to quiesce waits 30 s for it, while a client with a
+# quiesce hook keeps its file system frozen.
+snapshot_if_primary() {
+    unwritable=hung lock
+    read_image
+    [[ $primary != true ]] || take_snapshot --skip-quiesce
+}
+
+# A later snapshot counts, too: its id is higher, and rbd-mirror removes the earlier ones.
+has_received() { # ID
+    local origin id
+    read -r origin _ id <<<"$(newest_snapshot 2>/dev/null)"
+    [[ $origin == copy ]] && ((id >= $1))
+}
+
+await_snapshot() { # ID
+    progress "waiting for a snapshot of $image, to test the mirror"
+    until has_received "$1"; do
+        (($(seconds_left) > 3)) ||
+            refuse "A new snapshot of $image has not arrived in time. Check that rbd-mirror reaches the primary's cluster, and try again."
+        sleep 1
+    done
+}
+
 demote() {
     read_image
     [[ $primary != true ]] || must mirror image demote "$image"
@@ -180,12 +210,6 @@ start_site() {
 }
 
 # ---- Rejoin
-
-take_snapshot() {
-    local said
-    said=$(rbd mirror image snapshot "$image" 2>&1) || fail "rbd mirror image snapshot failed: $said"
-    echo "@snapshot ${said##*Snapshot ID: }"
-}
 
 step_down() { # SUPERSEDED
     lock

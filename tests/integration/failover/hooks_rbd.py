@@ -8,6 +8,7 @@ import os
 import pwd
 import re
 import sys
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
 from typing import Any
@@ -113,12 +114,24 @@ def _(world: World) -> None:
     equal(re.findall(r"^FAIRWAY_WARNING=.* Set restart_mirror\[(\w+)\]", output, re.M), ["west"], "the sites without restart_mirror")
 
 
+@story("a switchover stops nothing while Ceph reports a mirror as replaying that transfers no snapshot", stop=True)
+def _(world: World) -> None:
+    world.west.mirror.freeze()
+    equal(world.west.json("mirror", "image", "status", IMAGE)["state"], "up+replaying", "the state of the mirror")
+    begin = time.monotonic()
+    world.hooks.run("fence", "east", "west", 113, "was not stopped", no_loss=1)
+    check(time.monotonic() - begin < 40, "the refusal is late")
+    world.west.mirror.thaw()
+    equal(world.state("east"), ("pass", "primary", True), "the primary")
+    world.replicate("east", "west")
+
+
 @story("a switchover is refused without the final snapshot, and is rolled back", stop=True)
 def _(world: World) -> None:
     world.hooks.run("promote", "east", "west", 113, "not demoted", no_loss=1)
-    world.west.mirror.freeze()
     world.write("east", b"a")
-    world.hooks.run("fence", "east", "west", no_loss=1)
+    freezes = f"stop_application[east]+='; kill -STOP {world.west.mirror.pid}'"
+    world.hooks.run("fence", "east", "west", more=freezes, no_loss=1)
     equal(world.state("east"), ("fail", None, False), "the fenced site")
     world.hooks.run("promote", "east", "west", 113, "has not arrived", no_loss=1, seconds_left=16)
     world.west.mirror.thaw()
