@@ -157,10 +157,10 @@ def _(w: World) -> None:
         check("Only cut_off" not in w.preflight(agents), "a warning without a cut_off")
 
 
-def ec2_agent(w: World, behavior: str) -> str:
+def ec2_agent(w: World, behavior: str, definitions: str = "") -> str:
     options = w.directory / "ec2.conf"
     options.write_text("region=test-1\nplug=i-1")
-    return f"fence_agent east db1 {install_ec2_agent(w.directory, 'cd state; ' + behavior)} {options} outside\n"
+    return f"fence_agent east db1 {install_ec2_agent(w.directory, 'cd state; ' + behavior, definitions)} {options} outside\n"
 
 
 @story("the agent for EC2 reports only a stopped or terminated instance as off, and preflight finds a client that fails")
@@ -171,6 +171,17 @@ def _(w: World) -> None:
                            ("echo stopped; echo AuthFailure >&2; exit 2", "AuthFailure"), ("/nonexistent", "No such file")):
         output = w.preflight(ec2_agent(w, behavior))
         check("FAIRWAY_CANNOT_FENCE=" in output and says in output, output)
+
+
+@story("preflight finds an instance of EC2 that could not be stopped, and a stopped one counts as off all the same")
+def _(w: World) -> None:
+    for definition, says in (("protection() { echo True; }", "i-1 has stop protection"),
+                             ("protection() { echo UnauthorizedOperation >&2; exit 254; }", "UnauthorizedOperation"),
+                             ("dry_run() { echo UnauthorizedOperation >&2; exit 254; }", "UnauthorizedOperation"),
+                             ("dry_run() { echo 'Unknown options: --skip-os-shutdown' >&2; exit 252; }", "Unknown options")):
+        output = w.preflight(ec2_agent(w, "echo running", definition))
+        check("FAIRWAY_CANNOT_FENCE=" in output and says in output, output)
+        w.fence(ec2_agent(w, "echo stopped", definition))
 
 
 @story("the fence repeats a rejected stop of EC2, and waits while the instance is stopping")
