@@ -82,8 +82,9 @@ class Layout:
 
     @property
     def standby(self) -> str:
-        """warm, cold or backup."""
-        return self.settings.get("standby", "warm")
+        """warm, cold or backup. The shipped hooks bring the default."""
+        product = self.settings.get("hooks", {}).get("use")
+        return self.settings.get("standby", {"rbd": "cold", "postgresql-backup": "backup"}.get(product, "warm"))
 
     @property
     def hook_runners(self) -> list[str]:
