@@ -294,5 +294,6 @@ TEST_CASE("L19: an outage names the freeze that its command ends, beside a drain
     REQUIRE(s.sets(Kind::freeze, "", "").accepted);
     s.database("east").crash();
     s.runs(2min);
-    CHECK(alarm_text(s, "no_primary").ends_with("also frozen. To allow the failover: fairwayctl unfreeze"));
+    CHECK(alarm_text(s, "no_primary").find("ana has frozen") != std::string::npos);
+    CHECK(alarm_text(s, "no_primary").ends_with("To allow the failover: fairwayctl unfreeze"));
 }
