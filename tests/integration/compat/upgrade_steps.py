@@ -12,6 +12,7 @@ import pathlib
 from world import check
 
 STEPS: dict[str, list[tuple[str, str]]] = {
+    "examples/s7-two-regions-two-masters.yaml": [("\nzones:\n", "\nnode: {runbook: true}\nzones:\n")],
 }
 
 
