@@ -3,6 +3,7 @@
 
 #include "config/model.hpp"
 #include "config/time.hpp"
+#include "policies/switch_phase.hpp"
 #include "policies/waiver.hpp"
 
 #include <cstdint>
@@ -24,24 +25,6 @@ enum class SwitchCause : std::uint8_t {
     requested_move ///< a planned switch: announced by a short TTL, and done when the old answers are gone
 };
 std::string_view to_string(SwitchCause c);
-
-/// In the order in which they are taken. A switch that waits keeps the step that it takes next.
-enum class SwitchStep : std::uint8_t {
-    preflight,
-    announce, ///< planned: the TTL is down, answers with the long one are waited out
-    prepare,
-    catch_up, ///< planned: the standby has to reach a position that the primary reports now
-    fence,
-    promote,
-    failback,
-    unfence, ///< the switch is rolled back
-    await_role,
-    after_failover,
-    old_answers, ///< planned: it has moved, answers that name the old site are waited out
-    done,
-    obsolete
-};
-std::string_view to_string(SwitchStep s);
 
 /// A hook that a switch has requested.
 struct HookRun {
@@ -81,6 +64,7 @@ struct Fence {
     bool powered_off = false; ///< the machine was unreachable, and has been or will be switched off
     bool delivered = false;   ///< done: the hook has seen the primary's final position on the target
     bool voided = false;      ///< done: it may have been undone since, so `promote` needs a new one (L17a)
+    bool other_target = false; ///< done: the gate had judged the data of another target when it began
 
     bool begun() const { return state != State::untouched && state != State::omitted; }
     bool failed() const { return state == State::failed; }
@@ -96,75 +80,98 @@ enum class Proof : std::uint8_t {
     positions ///< also the positions that probes report before the fence
 };
 
-struct Rollback {
-    std::string why;
-    bool done = false;      ///< the fence is undone, and the old primary is awaited
-    bool automatic = false; ///< by the first row of L17a
+/// What a switch may lose: nothing, the bound of G2, or what an approval has shown.
+struct AllowedLoss {
+    Proof proof = Proof::none;
+    std::optional<Duration> shown_lag{}; ///< what the approval was given for: a greater one asks again
+    bool judged = false;                 ///< The gate has let the lag pass. That stands if a restart forgets it.
+};
+
+/// Why a switch exists, and who wants it. It serves texts, and the question whether a fence may begin.
+struct SwitchOrigin {
+    SwitchCause cause{};
+    std::string reason{};        ///< a sentence
+    std::string operator_name{}; ///< who asked or approved; empty: automatic
+    bool approved = false;
+
+    bool requested() const { return cause >= SwitchCause::requested_failover; }
+    /// No operator has requested or approved it.
+    bool is_automatic() const { return !requested() && operator_name.empty(); }
 };
 
 /// Durable: after a restart the step under way is run again with the same id (hooks are idempotent by id).
 struct Switch {
     std::string id; ///< of service, followed epoch and target: the same on a second node or after a restart
-    SwitchCause cause{};
-    SwitchStep step = SwitchStep::prepare;
-    std::string from, to;      ///< datacenters; `from` is empty if nothing was followed
-    std::string reason;        ///< a sentence
-    std::string operator_name; ///< who asked or approved; empty: automatic
-    WallTime started{};
-    WallTime step_since{}; ///< or since it waits
-    std::optional<Wait> wait{};
-    Fence fence{};
-    Proof proof = Proof::none;
-    std::optional<Rollback> rollback{};
+    SwitchOrigin origin{};
+    std::string from{}, to{};     ///< datacenters; `from` is empty if nothing was followed
+    bool target_is_fixed = false; ///< An operator has named or approved it.
+    AllowedLoss loss{};
     Waivers waivers{};
-    std::optional<Duration> shown_lag{}; ///< what the approval was given for: a greater one asks again
-    bool approved = false;
-    bool while_frozen = false;    ///< It passes a freeze: an operator has said so, or its fence came first.
-    bool data_judged = false;     ///< the RPO guard let it pass (L16): stands, even if a restart forgets the lag
-    bool promotion_begun = false; ///< promote or failback has begun, and has not refused
-    bool overtaken = false;       ///< another node has moved the latch while a hook was requested
-    Duration announced{};         ///< planned: how long answers live that were given before it was asked for
-    std::optional<WallTime> stepped{}; ///< end of its last hook: the reason is judged by looks that began after it
-    std::string service{};             ///< by its title
+
+    SwitchPhase phase{};
+    Fence fence{};
+    std::optional<Wait> wait{};
+    /// A failover has begun for a `lost` datacenter, which may have `returned` since (L17a).
+    enum class Source : std::uint8_t { other, lost, returned } source = Source::other;
+    bool while_frozen = false; ///< It passes a freeze: an operator has said so, or its fence came first.
+
+    WallTime started{};
+    WallTime step_since{};             ///< or since it waits
+    std::optional<WallTime> stepped{}; ///< end of its last hook: the reason is judged by probes that began after it
+    Duration announced{};              ///< planned: how long answers live that were given before it was asked for
+    std::optional<HookRun> last_hook{};
+    std::optional<HookRun> hook_before{}; ///< `last_hook` again if that one does not begin; not stored
+
+    // These members identify it in a cluster.
+    std::string service{};                        ///< by its title
     std::optional<std::uint64_t> epoch{}, term{}; ///< of the followed primary when it began; a term needs a cluster
-    std::string instance{};              ///< in a cluster: tells it from every other switch with this id
-    std::uint64_t progress = 0;          ///< results of its hooks and approvals: tells an outdated copy
+    std::string instance{};                       ///< tells it from every other switch with this id
+    std::uint64_t progress = 0;                   ///< results of its hooks and approvals: tells an outdated copy
+    bool overtaken = false;                       ///< another node has moved the latch while a hook was requested
+
+    // These members are only stored and shown.
     std::vector<std::string> trail{};    ///< in a cluster: its hooks and approvals, each with time and node
     std::vector<std::string> warnings{}; ///< that its hooks have printed
     std::string progress_text{};         ///< as the running hook has reported it last
     std::string promote_error{};         ///< The latest hook that promotes has failed with it, and has not refused.
-    std::optional<HookRun> last_hook{};
-    std::optional<HookRun> hook_before{}; ///< `last_hook` again if that one does not begin; not stored
-    SwitchStep resumed_at = SwitchStep::prepare; ///< the step after its latest wait; only stored and shown
-    /// A failover has begun for a `lost` datacenter, which may have `returned` since (L17a).
-    enum class Source : std::uint8_t { other, lost, returned } source = Source::other;
+    SwitchStep resumed_at = SwitchStep::prepare; ///< the step after its latest wait
+
+    SwitchStep step() const;
+    bool promotion_begun() const;
+    const phase::Undoing* rollback() const { return std::get_if<phase::Undoing>(&phase); }
+    /// Sets the phase in which `next` is taken, given the state of the fence.
+    void go_to(SwitchStep next, bool has_promoted);
+    void go_to(SwitchStep next) { go_to(next, promotion_begun()); }
 
     bool waits() const { return wait.has_value(); }
     bool waits_for(Wait::Cause what) const { return wait && wait->cause == what; }
     std::string wait_text() const { return wait ? wait->text : ""; }
-    bool no_loss() const { return proof != Proof::none; }
-    bool by_positions() const { return proof == Proof::positions; }
-    bool rolled_back() const { return rollback && rollback->done; }
-    /// An automatic failover has fenced the primary, and has not begun to promote.
-    bool awaits_automatic_promotion() const {
-        return is_automatic() && fence.done() && step <= SwitchStep::promote && !promotion_begun;
+    bool no_loss() const { return loss.proof != Proof::none; }
+    bool by_positions() const { return loss.proof == Proof::positions; }
+    bool rolled_back() const { return rollback() && rollback()->done; }
+    /// It may have stopped the primary, and has begun neither to promote nor to turn back.
+    bool holds_primary() const {
+        return std::holds_alternative<phase::Fencing>(phase) || std::holds_alternative<phase::Fenced>(phase);
     }
-    /// No operator has requested or approved it.
-    bool is_automatic() const { return !requested() && operator_name.empty(); }
+    /// Its fence has succeeded, and it has not begun to promote.
+    bool awaits_promotion() const { return std::holds_alternative<phase::Fenced>(phase) && fence.done(); }
+    /// Its promotion was interrupted, and it has paged because the target has failed since.
+    bool awaits_lost_target() const {
+        return promotion_begun() && wait && wait->blocker.id == BlockerId::not_ready;
+    }
     /// It needs approval while its fence keeps the primary down.
     bool waits_behind_fence() const {
-        return waits() && fence.done() && step <= SwitchStep::await_role && !waits_for(Wait::Cause::old_primary);
+        return waits() && fence.done() && step() <= SwitchStep::await_role && !waits_for(Wait::Cause::old_primary);
     }
     /// Its hooks may have stopped the primary, and it continues without an operator.
-    bool is_past_fence() const { return (fence.begun() || promotion_begun) && !waits(); }
+    bool is_past_fence() const { return (fence.begun() || promotion_begun()) && !waits(); }
     bool passes_freeze() const { return while_frozen && !waits(); }
-    bool has_to_move() const { return !rollback && step < SwitchStep::after_failover; }
+    bool has_to_move() const { return !rollback() && step() < SwitchStep::after_failover; }
     bool accepts_two_primaries() const { return waivers.contains({BlockerId::old_primary}); }
     bool accepts_unknown() const { return waivers.contains({BlockerId::unknown_site}); }
     /// An operator has confirmed that no other name server runs its hooks (L28).
     bool alone() const { return waivers.contains({BlockerId::without_cluster}); }
-    bool has_acted() const { return requested() || !trail.empty(); } ///< it matters to the other nodes
-    bool requested() const { return cause >= SwitchCause::requested_failover; }
+    bool has_acted() const { return origin.requested() || !trail.empty(); } ///< it matters to the other nodes
 };
 
 inline constexpr std::string_view awaiting_approval = "awaiting approval";
@@ -208,6 +215,7 @@ struct SwitchEnd {
     std::string promote_error{};             ///< It is that of the switch.
     bool automatic = false;                  ///< It has fenced or promoted without an operator.
     bool undone = false;                     ///< `unfence` has succeeded.
+    bool target_unhealthy = false;           ///< It has turned back for the application in the target.
 };
 
 /// Ask to run one hook. The answer comes back as HookResult with the same switch id and step.

@@ -119,8 +119,6 @@ inline constexpr Duration backlog_awaited_for = 20s;
 inline constexpr Duration last_writes_arrive_within = 10s;
 /// A person's approval, or a hook, is waited for no longer than this.
 inline constexpr Duration approval_lasts = 24h;
-/// A primary that has been switched off may have written for this much longer than an isolated one (G2).
-inline constexpr Duration slow_power_off = 20s;
 
 static_assert(backlog_awaited_for < catch_up_lasts, "a backlog alone must not end a switchover");
 

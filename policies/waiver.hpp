@@ -43,6 +43,7 @@ enum class BlockerId : std::uint8_t {
     cannot_commit,
     not_ready,
     switch_open, ///< the subject is its id
+    turned_back,
     hook_runs
 };
 

@@ -45,9 +45,9 @@ std::string_view to_string(SwitchStep s) {
     return word(words, s);
 }
 
-std::string_view step_text(const Switch& s) { return s.waits() ? awaiting_approval : to_string(s.step); }
+std::string_view step_text(const Switch& s) { return s.waits() ? awaiting_approval : to_string(s.step()); }
 
-std::string_view resume_text(const Switch& s) { return to_string(s.waits() ? s.step : s.resumed_at); }
+std::string_view resume_text(const Switch& s) { return to_string(s.waits() ? s.step() : s.resumed_at); }
 
 std::string fence_text(const Switch& s) {
     if (s.waits_behind_fence() && s.no_loss())

@@ -176,7 +176,7 @@ static std::string cause_of_state(const Facts& f, const ServiceReport& s) {
 std::string hook_progress(const Facts& f, const ServiceReport& s) {
     std::string text;
     if (const auto& w = s.running; w && !w->progress_text.empty())
-        text += " The " + escape(to_string(w->step)) + " hook, running " +
+        text += " The " + escape(to_string(w->step())) + " hook, running " +
                 since(w->step_since, f.report.at.wall) + ": " + escape(w->progress_text) + ".";
     if (!s.rejoin_progress.empty()) text += " The rejoin hook: " + escape(s.rejoin_progress) + ".";
     return text;

@@ -63,7 +63,7 @@ policies::Report for_strangers(const policies::Report& report) {
             p.warnings.assign(p.warnings.empty() ? 0 : 1, "the output of hooks needs a token");
         }
         for (auto& e : s.endpoints) redact(e.reason);
-        if (s.running) redact(s.running->reason), s.running->warnings.clear();
+        if (s.running) redact(s.running->origin.reason), s.running->warnings.clear();
         if (s.running && s.running->wait) redact(s.running->wait->text);
         if (s.running) redact_progress(s.running->progress_text);
         redact_progress(s.rejoin_progress);

@@ -41,7 +41,7 @@ Unobserved unobserved_writes(const ServiceState& s, const ServiceContext& c, End
         worst = std::max(worst, unfenced ? Unobserved::without_end : Unobserved::until_fence);
     };
     const auto note_open = [&](const Switch& w) {
-        note(w.from, w.fence.powered_off, w.promotion_begun && (w.fence.failed() || w.fence.skipped()));
+        note(w.from, w.fence.powered_off, w.promotion_begun() && (w.fence.failed() || w.fence.skipped()));
     };
     for (const Operation<Switch>& w : switches_of(s, c))
         if (!w.orphaned && moves_with(s, c, *w.initiator)) note_open(*w.is);

@@ -206,7 +206,7 @@ void Engine::State::after_turn(ServiceIndex s, Effects& out, Now now) {
     if (services[s].due) dues.insert({*services[s].due, s});
     note_state(users, services[s], context(s, now));
     databases.note(services[s], context(s, now));
-    if (const auto& w = services[s].running; w && w->promotion_begun) note_promotion(s, w->to, true, out, now);
+    if (const auto& w = services[s].running; w && w->promotion_begun()) note_promotion(s, w->to, true, out, now);
     wake_followers(services[s], now);
     share_switch(s, out, now);
     RecordSync(*this, out, now).share_frozen(services[s]);
@@ -499,10 +499,10 @@ void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now
         for (const ServiceIndex other : preflight_ended(services, s, c, result, out)) mark(other);
     if (!s.running) return;
     const auto claims = claims_of(s, c);
-    const bool promoted = s.running->promotion_begun;
+    const bool promoted = s.running->promotion_begun();
     RunbookStep step = s.running.hook_ended(result, runbook_view(s, c, claims));
     std::ranges::move(step.transitions, std::back_inserter(out.transitions));
-    if (promoted && !s.running->promotion_begun) note_promotion(*index, s.running->to, false, out, now);
+    if (promoted && !s.running->promotion_begun()) note_promotion(*index, s.running->to, false, out, now);
     if (promoted && result.ok && !result.warnings.empty()) note_relaxed(s, c, result.warnings.back(), out);
     if (result.ok && result.step == Hook::Step::promote && s.running->accepts_unknown()) {
         believe_promotion(*index, s.running->to, out, now);
@@ -510,7 +510,7 @@ void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now
         mark_database(*index, now);
     }
     // The answer moves as soon as a probe has seen the new primary.
-    if (const auto to = c.endpoint_in(result.to); to && s.running->promotion_begun && result.step == Hook::Step::promote)
+    if (const auto to = c.endpoint_in(result.to); to && s.running->promotion_begun() && result.step == Hook::Step::promote)
         c.each_stateful(*to, [&](const MemberState& m) { out.look.push_back(m.id); });
     if (step.ended) {
         note_end(s, c, end_of(*s.running, out.transitions.back().reason, now.wall));

@@ -18,7 +18,7 @@ bool awaits_result(const ServiceState& s, const std::string& switch_id, Hook::St
 
 /// A preflight changes nothing, so it blocks no other hook.
 std::optional<DetachedHook> blocking_hook(const ServiceState& s, const ServiceContext& c) {
-    const auto step = s.running.hook_running() ? hook_step(s.running->step) : std::nullopt;
+    const auto step = s.running.hook_running() ? hook_step(s.running->step()) : std::nullopt;
     if (!s.rejoin_hook.running && (!step || step == Hook::Step::preflight)) return std::nullopt;
     DetachedHook hook = s.rejoin_hook.running ? DetachedHook{s.rejoin->switch_id, Hook::Step::rejoin}
                                               : DetachedHook{s.running->id, *step};

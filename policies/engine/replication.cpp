@@ -225,6 +225,11 @@ void Engine::State::note_facts(MemberState& m, const Observation& seen, Now now)
     }
     if (f.position) {
         if (m.position && *f.position > *m.position) m.advanced = seen.ended;
+        if (f.role == Role::standby && m.position > f.position) {
+            Replication& r = m.replication.edit();
+            r.went_back_from = *m.position;
+            r.went_back = seen.ended;
+        }
         m.position = f.position;
     }
     Replication& r = m.replication.edit();

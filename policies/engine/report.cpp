@@ -21,6 +21,7 @@
 #include "policies/service/overrides/rulings.hpp"
 #include "policies/service/runbook/commits.hpp"
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/next_action.hpp"
 #include "policies/service/runbook/refusals.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/sites/candidates.hpp"
@@ -73,8 +74,8 @@ std::string preferred(const ServiceContext& c) {
 /// What keeps a switch that needs no approval from its next step; empty: nothing does.
 std::string switch_waits_for(const ServiceState& s, const ServiceContext& c) {
     if (!s.running || s.running->waits() || s.running.hook_running() || s.running->rolled_back()) return {};
-    if (!hook_step(s.running->step) && s.running->step != SwitchStep::catch_up) return {};
-    const Blockers all = blockers(gate_step(s.running->step), *s.running, {s, c, claims_of(s, c)});
+    if (!hook_step(s.running->step()) && s.running->step() != SwitchStep::catch_up) return {};
+    const Blockers all = blockers(gate_step(s.running->step()), *s.running, {s, c, claims_of(s, c)});
     const Blocker* first = foremost(all);
     return first ? "the switch to " + s.running->to + " waits: " + first->text : "";
 }
@@ -309,7 +310,7 @@ std::optional<std::size_t> switched_with(const Report& r, const ServiceState& s,
         const bool recent = its.last_switch && its.last_switch->cause >= SwitchCause::requested_failover &&
                             r.at.wall - its.last_switch->at < time_to_rejoin;
         const bool cold = c.model.services[initiator->index].has_cold_standbys();
-        if (!its.has_database || !(its.running ? its.running->requested() || cold : recent)) continue;
+        if (!its.has_database || !(its.running ? its.running->origin.requested() || cold : recent)) continue;
         if (begin_of(its) > begin_of(r.services[latest.value_or(s.index)])) latest = initiator->index;
     }
     return latest;
@@ -337,10 +338,10 @@ void share_prospects(Report& r, std::span<const ServiceContext> contexts, const 
 bool runs_failover(const ServiceState& s, const ServiceContext& c) {
     const Switch* w =
         c.service.hooks.empty() && !c.service.stateful && !c.service.group ? nullptr : moving_switch(s, c);
-    if (!w || w->requested() || w->waits() || w->step >= SwitchStep::after_failover || held_switch(s, c))
+    if (!w || w->origin.requested() || w->waits() || w->step() >= SwitchStep::after_failover || held_switch(s, c))
         return false;
     const bool fence_is_overdue =
-        w->step == SwitchStep::fence && c.now.wall - w->step_since >= fence_pages_after;
+        w->step() == SwitchStep::fence && c.now.wall - w->step_since >= fence_pages_after;
     return !fence_is_overdue && (!s.frozen || w->while_frozen);
 }
 
@@ -403,13 +404,13 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     const Danger danger = danger_of(s, c, w, claims_of(s, c));
     Stake stake{.loss = danger.text(), .first = danger.act(), .restart = danger.restart};
     if (!stake.restart.empty()) stake.known = as_sentence(fence_text(w)) + " " + as_sentence(stake.restart);
-    for (const std::string& why : {w.reason, current_wait_text(w, danger)})
+    for (const std::string& why : {w.origin.reason, current_wait_text(w, danger)})
         if (stake.loss.find(as_sentence(why)) == std::string::npos) add_sentence(stake.known, why);
     const auto to = c.endpoint_in(w.to);
     add_sentence(stake.known, danger.first_check);
     if (w.has_to_move()) add_sentence(stake.known, unreached_nodes_text(c));
-    if (w.rollback) add_sentence(stake.known, "the switch is rolled back: " + w.rollback->why);
-    if (w.rollback) add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");
+    if (w.rollback()) add_sentence(stake.known, "the switch is rolled back: " + w.rollback()->why);
+    if (w.rollback()) add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");
     if (to && w.has_to_move() && danger.data().empty() &&
         (stake.loss.empty() || danger.fence_again || danger.needs(Blocker::Flag::accept_unhealthy)))
         add_sentence(stake.loss, danger.loss.text);

@@ -58,7 +58,7 @@ std::string why_not_ready(const ServiceState& s, const ServiceContext& c) {
 }
 
 bool runs_fence(const Switch& w) {
-    return w.step == SwitchStep::fence && !w.waits() && w.last_hook && w.last_hook->step == w.step &&
+    return w.step() == SwitchStep::fence && !w.waits() && w.last_hook && w.last_hook->step == w.step() &&
            w.last_hook->result == HookRun::Result::none;
 }
 
@@ -128,7 +128,7 @@ class Alarms {
         std::string text = deed(f, "it", c_.now.wall);
         add_sentence(text, outage);
         if (const Switch* w = held_switch(s_, c_))
-            add_sentence(text, "the freeze holds " + std::string(w->rollback ? "the rollback of " : "") +
+            add_sentence(text, "the freeze holds " + std::string(w->rollback() ? "the rollback of " : "") +
                                    "switch " + w->id);
         Alarm& a = add(AlarmId::frozen, text, c_.now.at(f.since));
         a.harms_clients = !outage.empty();
@@ -195,7 +195,7 @@ class Alarms {
             Alarm& a = add(AlarmId::approval,
                            waiting_text(*s_.running, danger_of(s_, c_, *s_.running, claims_of(s_, c_))),
                            c_.now.at(s_.running->step_since), s_.running->to);
-            if (!s_.running->requested() && is_minority_view(s_, c_)) a.severity = Severity::warning;
+            if (!s_.running->origin.requested() && is_minority_view(s_, c_)) a.severity = Severity::warning;
         }
         overdue_fence();
         if (const auto rejoin = stalled_rejoin(s_, c_))

@@ -72,12 +72,13 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
     const auto seat = policies::seat(s, c);
     Switch draft = new_switch(c.service, cause, switch_epoch(s, c), seat ? c.datacenter(*seat) : "",
                               c.datacenter(to), std::string(to_string(cause)) + " by " + who, "", now);
-    draft.operator_name = who;
+    draft.origin.operator_name = who;
+    draft.target_is_fixed = true;
     note_origin(draft, s, c);
     // The primary may be down only because another planned switch has fenced it.
     const bool replaces_planned = s.running && s.running->no_loss();
     if (seat && is_planned(s, c, *seat, cause)) plan_switch(draft, c.service, have_positions(c, *seat, to));
-    else if (replaces_planned && cause != SwitchCause::requested_failover) draft.proof = Proof::hooks;
+    else if (replaces_planned && cause != SwitchCause::requested_failover) draft.loss.proof = Proof::hooks;
     draft.announced = announcement_lasts(s, c);
     return draft;
 }
@@ -109,8 +110,8 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     // No option of the request accepts a restore, because the age of the backup has not been shown yet.
     draft.waivers.erase({BlockerId::needs_approval, "restore"});
     if (accepted.two_primaries) accept_two_primaries(draft);
-    draft.approved = accepted.unknown;
-    draft.shown_lag = lag_of(s, c, to);
+    draft.origin.approved = accepted.unknown;
+    draft.loss.shown_lag = lag_of(s, c, to);
     std::string caveat = without_positions(draft, c);
     if (!draft.no_loss() && c.service.hooks.contains(Hook::Step::promote))
         add_sentence(caveat, unobserved_writes(s, c, to));
@@ -123,7 +124,7 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     s.running.begin(std::move(draft));
     update(s, out, now);
     Transition& t =
-        add_transition(out.transitions, c, Change::switch_started, Severity::info, s.running->reason);
+        add_transition(out.transitions, c, Change::switch_started, Severity::info, s.running->origin.reason);
     t.subject = s.running->id;
     t.from = s.running->from;
     t.to = t.datacenter = dc;

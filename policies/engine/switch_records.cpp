@@ -90,9 +90,9 @@ void RecordSync::take_step(ServiceIndex index, const SharedDocument& document) {
         if (!is_outdated(is_same(elsewhere) ? *elsewhere : *own, *told)) return;
         if (is_same(own) && !is_outdated(*own, *told)) return;
     } else {
-        const bool holds_primary = told->fence.begun() && told->step <= SwitchStep::unfence &&
+        const bool holds_primary = told->fence.begun() && told->step() <= SwitchStep::unfence &&
                                    !s.claims.claimed && now_.wall - told->started < approval_lasts;
-        const auto counts = [](const Switch* w) { return w && (w->requested() || w->fence.begun()); };
+        const auto counts = [](const Switch* w) { return w && (w->origin.requested() || w->fence.begun()); };
         if (!holds_primary || counts(elsewhere) || counts(own)) return;
         const bool ends_by_itself =
             told->waits_for(Wait::Cause::old_primary) || told->waits_for(Wait::Cause::lock);

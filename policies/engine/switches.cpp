@@ -19,10 +19,10 @@ namespace {
 std::string gist(const ServiceState& service) {
     const std::optional<Switch>& s = service.running.get();
     if (!s) return service.rejoin ? "rejoin " + service.rejoin->switch_id + service.rejoin->failure : "";
-    return s->id + ' ' + std::string(step_text(*s)) + ' ' + std::string(to_string(s->step)) +
-           (s->approved ? " approved " : " ") + (s->fence.begun() ? "fenced " : "") +
-           (s->source == Switch::Source::returned ? "returned " : "") + (s->data_judged ? "judged " : "") +
-           (s->fence.voided ? "voided " : "") + (s->promotion_begun ? "promoted " : "") + s->to +
+    return s->id + ' ' + std::string(step_text(*s)) + ' ' + std::string(to_string(s->step())) +
+           (s->origin.approved ? " approved " : " ") + (s->fence.begun() ? "fenced " : "") +
+           (s->source == Switch::Source::returned ? "returned " : "") + (s->loss.judged ? "judged " : "") +
+           (s->fence.voided ? "voided " : "") + (s->promotion_begun() ? "promoted " : "") + s->to +
            s->wait_text() + s->instance + (s->trail.empty() ? "" : s->trail.back()) + s->progress_text;
 }
 
@@ -181,9 +181,9 @@ void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Ef
             continue; // it is taken over
         if (is) {
             shift(*is, ahead);
-            if (index && is->step <= SwitchStep::await_role &&
+            if (index && is->step() <= SwitchStep::await_role &&
                 void_reason(*is, services[*index], context(*index, now)).empty())
-                note_promotion(*index, is->to, is->promotion_begun, out, now);
+                note_promotion(*index, is->to, is->promotion_begun(), out, now);
             votes.switches.insert_or_assign(service, Assembly::Elsewhere{from, std::move(*is)});
         } else if (known != votes.switches.end() && known->second.node == from) votes.switches.erase(known);
         // A node keeps one copy for each service, so the withdrawn one may have displaced that of this node.

@@ -29,6 +29,9 @@ struct Replication {
     std::optional<ReplayLimits> limits; ///< as it reported them last
     std::string cannot_apply;           ///< likewise
     bool ahead = false;                 ///< of its primary, which has lost writes that this standby has
+    /// Of a standby that is behind a position which it had: that position, and when it was seen to go back.
+    std::uint64_t went_back_from = 0;
+    Instant went_back{};
     /// The end of the latest probe that timed out or was not admitted. A primary may have written unseen until then.
     Instant unsampled{};
     Instant stopping{}; ///< the same of the probes that found it stopping

@@ -48,7 +48,7 @@ std::string fenced_source(const Report& r, const MemberReport& m) {
     for (const ServiceReport& s : r.services) {
         const auto& w = s.running;
         const auto& end = s.last_switch;
-        const bool is_open = w && !w->requested() && w->fence.begun() && w->from != m.datacenter;
+        const bool is_open = w && !w->origin.requested() && w->fence.begun() && w->from != m.datacenter;
         const bool has_turned_back =
             end && !end->done && end->fence_begun && end->from != m.datacenter && r.at.wall - end->at < 2min;
         if ((is_open || has_turned_back) && std::ranges::count(m.services, s.name) > 0)
@@ -92,7 +92,7 @@ bool Grouping::is_being_started(const MemberReport& m) {
         const Standing* s = standing(name);
         const ServiceReport* moved = s ? &switching(r_, *s->report) : nullptr;
         const auto* w = moved && moved->running ? &*moved->running : nullptr;
-        return w && !w->waits() && w->promotion_begun && w->to == m.datacenter;
+        return w && !w->waits() && w->promotion_begun() && w->to == m.datacenter;
     });
 }
 

@@ -60,7 +60,7 @@ const ServiceReport& switching(const Report& r, const ServiceReport& s) {
 std::string switchover_from(const Report& r, const ServiceReport& service, Instant since) {
     const ServiceReport& s = switching(r, service);
     const WallTime began = r.at.wall_at(since);
-    if (const auto& w = s.running) return w->requested() && w->started <= began ? w->from : "";
+    if (const auto& w = s.running) return w->origin.requested() && w->started <= began ? w->from : "";
     const auto& w = s.last_switch;
     const bool recent = w && w->done && w->cause >= SwitchCause::requested_failover && w->started <= began &&
                         r.at.wall - w->at < time_to_rejoin;

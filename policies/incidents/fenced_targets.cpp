@@ -17,8 +17,8 @@ struct Fencing {
 
 /// The fence of the open failover, or else of the last one.
 std::optional<Fencing> fencing_of(const ServiceReport& s) {
-    if (const auto& w = s.running; w && !w->requested() && w->fence.begun())
-        return Fencing{w->from, w->started, WallTime::max(), w->cause == SwitchCause::application_down,
+    if (const auto& w = s.running; w && !w->origin.requested() && w->fence.begun())
+        return Fencing{w->from, w->started, WallTime::max(), w->origin.cause == SwitchCause::application_down,
                        w->fence.powered_off};
     const auto& end = s.last_switch;
     if (!end || end->cause >= SwitchCause::requested_failover || !end->fence_begun || end->unfenced)

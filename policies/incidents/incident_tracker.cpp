@@ -66,7 +66,7 @@ struct IncidentTracker::Switches {
 
     explicit Switches(const Report& r) {
         for (const ServiceReport& s : r.services) {
-            if (s.running && !s.running->requested() && !s.running->waits()) at_work.insert(s.name);
+            if (s.running && !s.running->origin.requested() && !s.running->waits()) at_work.insert(s.name);
             if (auto note = unrequested_switch(s); note && r.at.wall - note->at < absorbs)
                 just_ended.emplace(s.name, std::move(*note));
         }

@@ -71,7 +71,7 @@ void add_first_acts(std::string& text, const Incident& i, AffectedServices affec
     for (const ServiceReport* s : affected) {
         if (!s->stake || !std::ranges::binary_search(i.waiting, s->name)) continue;
         if (!s->stake->first.empty()) acts.insert(s->stake->first);
-        if (s->unconfirmed && s->running && !s->running->requested())
+        if (s->unconfirmed && s->running && !s->running->origin.requested())
             acts.insert("check from another network whether " + s->running->from +
                         " still serves clients, and approve only if it does not");
     }

@@ -173,7 +173,7 @@ std::string client_experience(const Report& r, const PageContent& c) {
 /// Whether a failover will start, and when. Empty: the service needs none.
 std::string prospect_of(const ServiceReport& s, Now now) {
     if (s.running && s.switch_held) return "to " + s.running->to + " is held by a freeze";
-    if (s.running && s.running->rollback && s.running->is_automatic())
+    if (s.running && s.running->rollback())
         return "to " + s.running->to + " is being rolled back" +
                (s.running->waits() ? ", which needs approval" : "");
     if (s.running)

@@ -55,9 +55,9 @@ void add_line(std::vector<std::string>& lines, const std::string& clause) {
 }
 
 Switch as_approved(Switch w, bool skips_fence) {
-    if (skips_fence && w.step == SwitchStep::fence && w.fence.failed()) {
+    if (skips_fence && w.step() == SwitchStep::fence && w.fence.failed()) {
         w.fence.skip();
-        w.step = SwitchStep::promote;
+        w.go_to(SwitchStep::promote);
     }
     return w;
 }

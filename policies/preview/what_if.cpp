@@ -43,7 +43,7 @@ void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std:
     // No hook runs in a preview, so `on_no_primary` may apply there to a failover that takes seconds.
     if (r && lost.contains(r->from) && !r->waits() && !stranded) {
         line.fate = runbook;
-        line.why = "The hooks fail it over to " + r->to + ". " + as_sentence(r->reason);
+        line.why = "The hooks fail it over to " + r->to + ". " + as_sentence(r->origin.reason);
         // With `lost_share: spread` the answer has left already, and stays so unless the service returns
         // home.
         if (still || after.followed || line.after.size() < 2 || r->to == after.preferred)
@@ -53,7 +53,7 @@ void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std:
         line.fate = held;
         if (stranded) line.why = "The endpoint in " + r->to + " has no address yet.";
         else if (r) {
-            line.why = as_sentence(r->wait_text().empty() ? r->reason : r->wait_text());
+            line.why = as_sentence(r->wait_text().empty() ? r->origin.reason : r->wait_text());
             if (r->waits() && line.why.find("approval") == std::string::npos)
                 line.why += " The failover needs approval.";
         } else if (after.state != ServiceStatus::serving) line.why = after.reason;

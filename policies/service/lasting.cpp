@@ -75,6 +75,9 @@ template<class A, Is<SwitchRecord> S> void describe(A& a, S& s) {
     a("site_lost", s.site_lost);
     a("site_returned", s.site_returned);
     a("automatic_rollback", s.automatic_rollback);
+    a("stopped_primary", s.stopped_primary);
+    a("other_target", s.other_target);
+    a("target_unhealthy", s.target_unhealthy);
 }
 
 template<class A, Is<Switch> S> void describe(A& a, S& s) {
@@ -123,6 +126,7 @@ template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {
     a("promote_error", s.promote_error);
     a("automatic", s.automatic);
     a("undone", s.undone);
+    a("target_unhealthy", s.target_unhealthy);
 }
 
 template<class A, Is<FailedPromotion> S> void describe(A& a, S& s) {
@@ -354,6 +358,8 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("ends", s.history.ends);
     a("failed_over", s.history.failed_over);
     a("unproven", s.history.unproven);
+    a("turned_back", s.history.turned_back);
+    a("target_unhealthy", s.history.target_unhealthy);
     a("diverging_since", s.diverging_since);
     a("rejoin", s.rejoin);
     a.each("replaced", s.endpoints,

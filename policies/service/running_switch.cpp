@@ -28,26 +28,26 @@ void RunningSwitch::inherit(RunningSwitch removed, std::string title, std::uint6
 
 void RunningSwitch::end() { advance(std::nullopt, false); }
 
-RunbookStep RunningSwitch::hook_ended(const HookResult& result, const RunbookView& view) {
+RunbookStep RunningSwitch::hook_ended(const HookResult& result, const SwitchFacts& view) {
     return policies::hook_ended(edit(), hook_running_, result, view);
 }
 
 bool RunningSwitch::hook_reported(const HookProgress& progress) {
-    if (!hook_running_ || switch_->id != progress.switch_id || hook_step(switch_->step) != progress.step)
+    if (!hook_running_ || switch_->id != progress.switch_id || hook_step(switch_->step()) != progress.step)
         return false;
     switch_->progress_text = progress.text;
     return true;
 }
 
-RunbookStep RunningSwitch::approve(const std::string& who, const RunbookView& view, Accepted flags,
+RunbookStep RunningSwitch::approve(const std::string& who, const SwitchFacts& view, Accepted flags,
                                    bool without_cluster) {
     Switch& w = edit();
     w.waivers.erase({BlockerId::without_cluster});
     if (without_cluster) w.waivers.insert({BlockerId::without_cluster});
-    return policies::approve(w, hook_running_, who, view, flags);
+    return policies::approve(w, who, view, flags);
 }
 
-RunbookStep RunningSwitch::roll_back(std::string why, const RunbookView& view) {
+RunbookStep RunningSwitch::roll_back(std::string why, const SwitchFacts& view) {
     return policies::roll_back(edit(), std::move(why), view);
 }
 

@@ -29,13 +29,13 @@ class RunningSwitch {
     /// Forgets the switch and its hook.
     void end();
 
-    RunbookStep hook_ended(const HookResult& result, const RunbookView& view);
+    RunbookStep hook_ended(const HookResult& result, const SwitchFacts& view);
     /// Keeps the text if it comes from the running hook, and returns whether it does.
     bool hook_reported(const HookProgress& progress);
     /// With `without_cluster`, the operator confirms that no other name server runs the hooks (L28).
-    RunbookStep approve(const std::string& who, const RunbookView& view, Accepted flags,
+    RunbookStep approve(const std::string& who, const SwitchFacts& view, Accepted flags,
                         bool without_cluster);
-    RunbookStep roll_back(std::string why, const RunbookView& view);
+    RunbookStep roll_back(std::string why, const SwitchFacts& view);
 
     /// From now on no freeze holds the switch (L19).
     void pass_freeze();

@@ -91,7 +91,7 @@ bool stays_away_from_failure(const NodeView& node, const std::string& title) {
 /// It abstains during a switch whose promotion may have taken effect (L30).
 bool doubts_promotion(const NodeView& node, const std::string& title) {
     const Report report = node.controller->report();
-    const auto promotes = [](const ServiceReport& s) { return s.running && s.running->promotion_begun; };
+    const auto promotes = [](const ServiceReport& s) { return s.running && s.running->promotion_begun(); };
     const auto service = std::ranges::find(report.services, title, &ServiceReport::name);
     return service->state == ServiceStatus::abstains && std::ranges::any_of(report.services, promotes);
 }
@@ -323,7 +323,7 @@ void ClusterInvariants::hook_begins(Nodes nodes, NodeIndex on, const Service& se
         if (time_.now() - node.wrote_to_etcd > right_lasts) broken(7, what + " begins without the etcd");
     }
     const auto running = node.controller->report().services[*model.find_titled(service.title())].running;
-    const bool by_itself = !running || running->operator_name.empty();
+    const bool by_itself = !running || running->origin.operator_name.empty();
     if (!by_itself || (request.step != Hook::Step::fence && request.step != Hook::Step::promote)) return;
     const std::string& from = world_.first_name(request.from);
     const auto writes_in = [&](const std::string& site) {

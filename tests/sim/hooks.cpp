@@ -91,7 +91,9 @@ void Runbook::finish(std::size_t which, std::string wrong) {
     if (!driven)
         run.cuts_power = power_switch && run.step == Hook::Step::fence && !job.origin.reaches(run.from);
     if (wrong.empty() && driven && !job.logged_in && !job.is_off) wrong = "killed";
-    if (wrong.empty() && driven && !job.is_off) note_final_position(job.service, run);
+    const bool reports = driven || (shipped_fence && run.step == Hook::Step::fence && !run.no_loss &&
+                                    job.program.fails_late && !run.cuts_power);
+    if (wrong.empty() && reports && !job.is_off) note_final_position(job.service, run);
     if (wrong.empty() && !job.program.lies && !job.is_off) wrong = carry_out(job.service, run);
     run.took_effect = wrong.empty();
     if (wrong.empty()) wrong = job.program.failure;
@@ -114,7 +116,7 @@ void Runbook::finish(std::size_t which, std::string wrong) {
                       ? job.program.cannot_fence
                       : "",
               .powered_off = (run.ok || driven) && run.cuts_power,
-              .stopped_primary = run.ok && run.stopped_primary,
+              .stopped_primary = run.stopped_primary,
               .delivered = run.ok && run.delivered,
               .lost_writes = run.step == Hook::Step::rejoin ? job.program.lost_writes : std::nullopt});
 }

@@ -148,7 +148,7 @@ void use_last_resorts(Turn& t, bool needed) {
 bool move_needs_approval(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     if (!s.latch.active || s.latch.active == to || s.endpoints[*s.latch.active].excluded) return false;
     const Switch draft{
-        .cause = SwitchCause::site_down, .from = c.datacenter(*s.latch.active), .to = c.datacenter(to)};
+        .origin = {SwitchCause::site_down}, .from = c.datacenter(*s.latch.active), .to = c.datacenter(to)};
     return s.running || !needs_operator(blockers(GateStep::start, draft, {s, c, {}})).empty();
 }
 

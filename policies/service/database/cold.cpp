@@ -60,7 +60,7 @@ void time_start(Turn& t, EndpointState& state) {
     }
     if (state.cold_start.due && now >= *state.cold_start.due) return;
     const Switch* w = open_switch(t.s, t.c).is;
-    const bool promotes = w && !w->waits() && w->promotion_begun && w->step < SwitchStep::await_role;
+    const bool promotes = w && !w->waits() && w->promotion_begun() && w->step() < SwitchStep::await_role;
     if (promotes == state.cold_start.due.has_value()) {
         state.cold_start.due = promotes ? std::nullopt : std::optional(now + t.c.service.start_timeout);
         t.noted = true;
@@ -195,7 +195,7 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
 
 bool is_stopped_by_switch(const ServiceState& s, const ServiceContext& c) {
     const Switch* w = c.service.has_cold_standbys() && s.followed ? open_switch(s, c).is : nullptr;
-    return w && !w->waits() && (w->fence.begun() || w->promotion_begun) &&
+    return w && !w->waits() && (w->fence.begun() || w->promotion_begun()) &&
            w->from == c.datacenter(s.followed->endpoint);
 }
 

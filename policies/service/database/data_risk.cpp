@@ -124,8 +124,10 @@ std::optional<Instant> outlived_by_application(const MemberState& m, Duration li
     return std::nullopt;
 }
 
-std::string risk_of(const MemberState& m, const SiteDatabase& database, const ServiceState& s,
-                    const ServiceContext& c, std::optional<Duration> leeway) {
+} // namespace
+
+std::string at_risk(const MemberState& m, const SiteDatabase& database, const ServiceState& s,
+                    const ServiceContext& c) {
     if (m.synchronous) return {}; // what was acknowledged is there (L12)
     if (!database.max_lag) return "the data loss is unknown, because no max_lag is configured";
     std::string unknown = "the replication lag of " + m.spec.target_text() + " is unknown";
@@ -134,16 +136,15 @@ std::string risk_of(const MemberState& m, const SiteDatabase& database, const Se
         return m.spec.target_text() + " has not been seen replicating from the current primary";
     const auto from = seat(s, c);
     const auto fault = from ? primary_lost(c, *from) : std::nullopt;
-    if (!leeway && !current_lag(m, s, c)) {
+    if (!current_lag(m, s, c)) {
         const std::string lost = from ? partial_loss(c, *from) : "";
         return "the replication lag of " + standby_name(m, c) + " has been unknown since " +
                when(c.now.wall_at(m.lag->sampled), c.now.wall) + (lost.empty() ? "" : ", and " + lost);
     }
     const std::string limit = " (max_lag is " + brief(*database.max_lag) + ")";
     const Duration bound = *database.max_lag + believed_for(m.spec.check->timing); // G2
-    if (m.lag->time > (leeway ? bound + *leeway : *database.max_lag))
+    if (m.lag->time > *database.max_lag)
         return loss_text(standby_name(m, c), m, !fault, c.now) + limit;
-    if (leeway) return m.lag->at_least ? unknown : "";
     const std::string or_earlier = m.lag->at_least ? " or earlier" : "";
     // Fairway's own wait does not make the lag unknown.
     const Duration waited = from && site_gone(c, *from) ? failover_delay(s, c) : 0s;
@@ -158,13 +159,6 @@ std::string risk_of(const MemberState& m, const SiteDatabase& database, const Se
     return m.lag->at_least ? unknown : "";
 }
 
-} // namespace
-
-std::string at_risk(const MemberState& m, const SiteDatabase& database, const ServiceState& s,
-                    const ServiceContext& c) {
-    return risk_of(m, database, s, c, {});
-}
-
 bool follows_present_primary(const ServiceState& s, const MemberState& m) {
     // Each database of a datacenter counts its own epochs. That of another one is compared with its lag.
     const std::string& system = m.health.claim.system;
@@ -175,8 +169,7 @@ bool follows_present_primary(const ServiceState& s, const MemberState& m) {
     return m.lag && m.lag->basis != Lag::Basis::hearsay && m.lag->sampled >= s.reign.since && !older;
 }
 
-std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext& c, EndpointIndex to,
-                                     std::optional<Duration> leeway) {
+std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     if (c.service.standby == Service::Standby::backup) return restore_loss(c, to);
     if (is_replaced(s, c, to))
         return "the database in " + c.datacenter(to) +
@@ -196,7 +189,7 @@ std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext
     data.each_counted([&](const MemberState& m, const SiteDatabase& database) {
         const auto lag = m.lag ? std::optional(m.lag->time) : std::nullopt;
         if ((limited && !database.max_lag) || (risk && lag <= worst)) return;
-        if (std::string why = risk_of(m, database, s, c, leeway); !why.empty())
+        if (std::string why = at_risk(m, database, s, c); !why.empty())
             risk = std::move(why), worst = lag;
     });
     return risk;

@@ -7,9 +7,7 @@
 namespace fairway::policies {
 
 /// Why promoting `to` by itself would put data at risk (L16); empty: it would not, or nothing reports a lag.
-/// With `leeway` only the lag counts, and may exceed G2's bound by so much (L17a).
-std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext& c, EndpointIndex to,
-                                     std::optional<Duration> leeway = {});
+std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 /// The standby's lag was measured against the primary that is followed now.
 bool follows_present_primary(const ServiceState& s, const MemberState& m);
 /// What promoting `to` would lose, as far as it is known, whoever decides it; empty: nothing worth a word.

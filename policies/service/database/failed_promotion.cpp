@@ -105,7 +105,7 @@ void review_failed_promotion(Turn& t) {
 
 std::optional<Alarm> failed_promotion_alarm(const ServiceState& s, const ServiceContext& c) {
     const auto& w = s.running;
-    const bool is_open = w && !w->promote_error.empty() && w->step >= SwitchStep::await_role;
+    const bool is_open = w && !w->promote_error.empty() && w->step() >= SwitchStep::await_role;
     const auto failed = is_open ? failed_promotion_of(end_of(*w, "", w->stepped.value_or(w->started)), c)
                                 : s.failed_promotion;
     if (!failed || !follows_site(s, failed->to)) return std::nullopt;

@@ -177,7 +177,7 @@ const Switch* held_switch(const ServiceState& s, const ServiceContext& c) {
     const Switch* w = s.frozen ? moving_switch(s, c) : nullptr;
     if (!w || w->waits() || w->while_frozen || w->service != c.service.title()) return nullptr;
     // The flag of another node's switch may not have arrived yet.
-    return w->is_past_fence() && !w->rollback ? nullptr : w;
+    return w->is_past_fence() && !w->rollback() ? nullptr : w;
 }
 
 bool switch_passes_freeze(const ServiceState& s, const ServiceContext& c) {
@@ -187,7 +187,7 @@ bool switch_passes_freeze(const ServiceState& s, const ServiceContext& c) {
 }
 
 bool awaits_frozen_follower(const Switch& w, const ServiceState& s, const ServiceContext& c) {
-    if (!w.while_frozen || w.step > SwitchStep::await_role) return false;
+    if (!w.while_frozen || w.step() > SwitchStep::await_role) return false;
     const bool overdue = c.now.mono - s.reign.since >= c.service.no_primary_hold;
     return std::ranges::any_of(followers_of(s, c), [&](ServiceIndex index) {
         const ServiceState& other = c.all[index];

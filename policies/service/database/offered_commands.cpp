@@ -35,7 +35,7 @@ std::string freeze_refusal(const Order& order, const ServiceState& s, const Serv
     if (leaves_answers_alone(order)) return {};
     if (const Override* f = s.frozen ? freezing_override(c) : nullptr)
         return deed(*f, c.service.title(), c.now.wall) + " To do this anyway, add --while-frozen.";
-    const bool has_begun = s.running && (s.running->fence.begun() || s.running->promotion_begun);
+    const bool has_begun = s.running && (s.running->fence.begun() || s.running->promotion_begun());
     const ServiceState* other = moves_primary(order) && !has_begun ? frozen_follower(s, c) : nullptr;
     if (!other) return {};
     return c.model.services[other->index].title() +

@@ -50,7 +50,7 @@ bool is_promoted(const SiteClaim& site, const ServiceState& s) {
 const Switch* replacing_switch(const ServiceState& s, const ServiceContext& c) {
     if (!s.followed) return nullptr;
     const auto replaces = [&](const Operation<Switch>& w) {
-        return w->from == c.datacenter(s.followed->endpoint) && (w->fence.begun() || w->promotion_begun) &&
+        return w->from == c.datacenter(s.followed->endpoint) && (w->fence.begun() || w->promotion_begun()) &&
                !w->rolled_back() &&
                void_reason(*w.is, *w.initiator, context_of(c, w.initiator->index)).empty();
     };
@@ -229,7 +229,7 @@ PairStanding after_pause(const PairStanding& standing, Instant now) {
 /// Once its fence has begun beside the peer, or has succeeded with the permission, a switch is completed.
 bool is_cleared(const Switch& w, const ServiceState& s, const ServiceContext& c) {
     if (s.pair.cleared_switch == w.id) return true;
-    if (is_in_contact(s, c)) return w.fence.begun() || w.promotion_begun;
+    if (is_in_contact(s, c)) return w.fence.begun() || w.promotion_begun();
     return w.fence.done() && has_permission(s.pair, c.now.mono);
 }
 
@@ -315,7 +315,7 @@ bool is_in_contact(const ServiceState& s, const ServiceContext& c) {
 
 std::optional<EndpointIndex> promoted_after_fence(const ServiceState& s, const ServiceContext& c) {
     const Switch* w = c.votes && has_pair_database(c) ? replacing_switch(s, c) : nullptr;
-    return w && w->fence.done() && w->promotion_begun ? c.endpoint_in(w->to) : std::nullopt;
+    return w && w->fence.done() && w->promotion_begun() ? c.endpoint_in(w->to) : std::nullopt;
 }
 
 std::optional<EndpointIndex> promoted_without_record(const ServiceState& s, const ServiceContext& c,

@@ -36,13 +36,13 @@ FollowTerms terms_of(const ServiceState& s, const ServiceContext& c, std::span<c
     terms.overdue = c.now.mono >= s.born + first_claim_waits;
     terms.accepted = terms.unseen = promoted_for_another(s, c);
     const Switch* w = moving_switch(s, c);
-    const bool goes_on = w && !w->rollback;
-    if (goes_on && w->accepts_two_primaries() && w->step >= SwitchStep::promote)
+    const bool goes_on = w && !w->rollback();
+    if (goes_on && w->accepts_two_primaries() && w->step() >= SwitchStep::promote)
         terms.accepted = c.endpoint_in(w->to);
     const bool has_records = c.votes && !c.votes->claims.contains(c.service.title());
     if (!terms.accepted && has_records) terms.accepted = promoted_after_fence(s, c);
     if (!terms.accepted && has_records) terms.accepted = promoted_without_record(s, c, claims);
-    if (goes_on && w->accepts_unknown() && w->step >= SwitchStep::await_role)
+    if (goes_on && w->accepts_unknown() && w->step() >= SwitchStep::await_role)
         terms.unseen = c.endpoint_in(w->to);
     if (s.followed && claims[s.followed->endpoint].unconfirmed) terms.shared = followed_by_another(s, c);
     return terms;

@@ -244,7 +244,7 @@ bool yields_to(const Assembly::Elsewhere& other, const Switch& own, const Servic
     const auto rank = [&](const Switch& w, NodeIndex node) {
         const Ability ability = announces ? ability_for(node, w.to, s, c) : Ability::able;
         const bool advances = !w.waits() && (w.alone() || ability != Ability::none || c.votes->cluster.etcd);
-        return std::tuple(announces && w.alone(), w.step, advances, ability, -static_cast<int>(node));
+        return std::tuple(announces && w.alone(), w.step(), advances, ability, -static_cast<int>(node));
     };
     return rank(other.is, other.node) > rank(own, c.votes->self());
 }
@@ -338,11 +338,11 @@ const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceConte
                          c.votes->peers[held.node].announced.has_value();
     const bool stuck = (w.waits() || may_not) && holder <= Ability::asks && own > Ability::asks;
     if ((!c.votes->orphaned(held) && !stuck) || !void_reason(w, s, c).empty()) return nullptr;
-    const bool approved = w.requested() || w.approved || w.waits() || w.promotion_begun;
+    const bool approved = !w.origin.is_automatic() || w.waits() || !std::holds_alternative<phase::Unfenced>(w.phase);
     const bool inside = c.votes->cluster.etcd && (c.votes->nodes_in(w.from) & only(c.votes->self())) != 0;
     // Without an etcd the others may not run it. One of them asks an operator, or hands it back to its node.
     if (!c.votes->cluster.etcd && own == Ability::none) {
-        const bool overdue = c.votes->orphaned(held) && !takeover_due(c) && w.step <= SwitchStep::unfence;
+        const bool overdue = c.votes->orphaned(held) && !takeover_due(c) && w.step() <= SwitchStep::unfence;
         return (held.forgotten || overdue) && w.has_acted() && c.endpoint_in(w.to) ? &held : nullptr;
     }
     return (approved || !inside) && is_next(held, w.from, s, c) ? &held : nullptr;
@@ -396,7 +396,7 @@ const Switch* orphaned_switchover(const ServiceState& s, const ServiceContext& c
     const auto found = c.votes->switches.find(c.service.title());
     if (found == c.votes->switches.end() || !c.votes->orphaned(found->second)) return nullptr;
     const Switch& w = found->second.is;
-    const bool holds_primary = w.no_loss() && w.fence.begun() && w.step <= SwitchStep::unfence;
+    const bool holds_primary = w.no_loss() && w.fence.begun() && w.step() <= SwitchStep::unfence;
     return holds_primary && c.endpoint_in(w.to) && void_reason(w, s, c).empty() ? &w : nullptr;
 }
 

@@ -42,29 +42,33 @@ void add_to_trail(Switch& w, std::string_view node, const std::string& what, Wal
 SwitchEnd end_of(const Switch& w, std::string reason, WallTime now) {
     return {.id = w.id,
             .to = w.to,
-            .cause = w.cause,
-            .done = w.step == SwitchStep::done,
+            .cause = w.origin.cause,
+            .done = w.step() == SwitchStep::done,
             .reason = std::move(reason),
             .instance = w.instance,
             .from = w.from,
-            .began_for = w.reason,
+            .began_for = w.origin.reason,
             .fence_begun = w.fence.begun(),
-            .promotion_begun = w.promotion_begun,
+            .promotion_begun = w.promotion_begun(),
             .progress = w.progress,
             .started = w.started,
             .at = now,
             .trail = w.trail,
-            .unfenced = w.step == SwitchStep::done && !fence_text(w).empty(),
+            .unfenced = w.step() == SwitchStep::done && !fence_text(w).empty(),
             .powered_off = w.fence.powered_off,
             .no_loss = w.no_loss(),
             .promote_error = w.promote_error,
-            .automatic = w.is_automatic() && (w.fence.begun() || w.promotion_begun),
-            .undone = w.fence.state == Fence::State::undone};
+            .automatic = w.origin.is_automatic() && (w.fence.begun() || w.promotion_begun()),
+            .undone = w.fence.state == Fence::State::undone,
+            .target_unhealthy = w.rollback() && w.rollback()->target_unhealthy};
 }
 
 void SwitchHistory::remember_end(const SwitchEnd& end, Now now) {
     if (end.automatic) failed_over = std::max(failed_over, std::optional(std::min(now.mono, now.at(end.at))));
     if (end.undone || (end.done && !end.of_rejoin)) unproven = end.undone;
+    if (!end.undone) return;
+    turned_back = end.reason;
+    target_unhealthy = end.target_unhealthy;
 }
 
 bool left_unfenced(const ServiceState& s, const std::string& datacenter) {
@@ -96,7 +100,7 @@ const SwitchEnd* ended_by(const Switch& w, const ServiceState& s) {
     const auto found = std::ranges::find_if(s.history.ends, [&](const SwitchEnd& end) {
         // An outdated copy may have lapsed on a node that was cut off. That must not abandon a fenced
         // primary.
-        const bool further = std::tuple(w.progress, w.fence.begun(), w.promotion_begun) >
+        const bool further = std::tuple(w.progress, w.fence.begun(), w.promotion_begun()) >
                              std::tuple(end.progress, end.fence_begun, end.promotion_begun);
         return !end.of_rejoin && !w.instance.empty() && end.instance == w.instance &&
                (end.done || end.aborted || !further);

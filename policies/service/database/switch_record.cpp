@@ -40,7 +40,8 @@ Fence fence_of(const SwitchRecord& r) {
                 .ended = *ended,
                 .powered_off = r.powered_off,
                 .delivered = r.delivered,
-                .voided = !r.fenced};
+                .voided = !r.fenced,
+                .other_target = r.other_target};
     if (r.fence_begun && r.unfenced) return {.state = State::undone};
     Fence fence{.failure = r.fence_failure, .powered_off = r.powered_off};
     if (r.fence_begun) fence.state = r.fence_failure.empty() ? State::begun : State::failed;
@@ -61,18 +62,11 @@ Waivers waivers_of(const SwitchRecord& r) {
 /// Copies the fields that have the same name and type in both.
 template<class From, class To> void copy_common(const From& from, To& to) {
     to.id = from.id;
-    to.cause = from.cause;
     to.from = from.from;
     to.to = from.to;
-    to.reason = from.reason;
-    to.operator_name = from.operator_name;
     to.started = from.started;
     to.step_since = from.step_since;
-    to.shown_lag = from.shown_lag;
-    to.approved = from.approved;
     to.while_frozen = from.while_frozen;
-    to.data_judged = from.data_judged;
-    to.promotion_begun = from.promotion_begun;
     to.overtaken = from.overtaken;
     to.announced = from.announced;
     to.stepped = from.stepped;
@@ -93,6 +87,10 @@ template<class From, class To> void copy_common(const From& from, To& to) {
 SwitchRecord record_of(const Switch& s) {
     SwitchRecord r;
     copy_common(s, r);
+    r.cause = s.origin.cause;
+    r.reason = s.origin.reason;
+    r.operator_name = s.origin.operator_name;
+    r.approved = s.origin.approved;
     r.step = step_text(s);
     r.resume = resume_text(s);
     if (s.wait) {
@@ -110,9 +108,17 @@ SwitchRecord record_of(const Switch& s) {
     if (s.fence.done()) (s.fence.voided ? r.voided_fence : r.fenced) = s.fence.ended;
     r.site_lost = s.source != Switch::Source::other;
     r.site_returned = s.source == Switch::Source::returned;
-    r.automatic_rollback = s.rollback && s.rollback->automatic;
+    r.other_target = s.fence.other_target;
+    if (const auto* fencing = std::get_if<phase::Fencing>(&s.phase)) r.stopped_primary = fencing->stopped_primary;
+    r.promotion_begun = s.promotion_begun();
     r.unfenced = s.rolled_back() || s.fence.state == Fence::State::undone;
-    if (s.rollback) r.given_up = s.rollback->why;
+    if (const phase::Undoing* undoing = s.rollback()) {
+        r.given_up = undoing->why;
+        r.automatic_rollback = !s.no_loss() && s.origin.is_automatic();
+        r.target_unhealthy = undoing->target_unhealthy;
+    }
+    r.shown_lag = s.loss.shown_lag;
+    r.data_judged = s.loss.judged;
     r.no_loss = s.no_loss();
     r.by_positions = s.by_positions();
 
@@ -128,13 +134,18 @@ std::optional<Switch> switch_of(const SwitchRecord& record) {
     const bool waits = record.step == awaiting_approval;
     const auto step = step_named(waits ? record.resume : record.step);
     if (!step) return std::nullopt;
-    Switch s{.step = *step, .fence = fence_of(record), .waivers = waivers_of(record)};
+    Switch s{.origin = {record.cause, record.reason, record.operator_name, record.approved},
+             .loss = {.shown_lag = record.shown_lag, .judged = record.data_judged},
+             .waivers = waivers_of(record),
+             .fence = fence_of(record)};
     copy_common(record, s);
+    s.target_is_fixed = !s.origin.is_automatic();
+    s.go_to(*step, record.promotion_begun);
+    if (auto* fencing = std::get_if<phase::Fencing>(&s.phase)) fencing->stopped_primary = record.stopped_primary;
     s.resumed_at = step_named(record.resume).value_or(SwitchStep::prepare);
     if (waits) s.wait = wait_of(record);
-    if (record.no_loss) s.proof = record.by_positions ? Proof::positions : Proof::hooks;
-    if (!record.given_up.empty() || s.step == SwitchStep::unfence)
-        s.rollback = Rollback{record.given_up, record.unfenced, record.automatic_rollback};
+    if (record.no_loss) s.loss.proof = record.by_positions ? Proof::positions : Proof::hooks;
+    if (s.rollback()) s.phase = phase::Undoing{record.given_up, record.unfenced, record.target_unhealthy};
     if (record.site_lost) s.source = record.site_returned ? Switch::Source::returned : Switch::Source::lost;
     return s;
 }

@@ -42,6 +42,9 @@ struct SwitchRecord {
     // Format 10
     std::optional<WallTime> voided_fence; ///< in place of `fenced`, if the fence may have been undone
     bool delivered = false, site_lost = false, site_returned = false, automatic_rollback = false;
+
+    // Format 11
+    bool stopped_primary = false, other_target = false, target_unhealthy = false;
 };
 
 SwitchRecord record_of(const Switch& s);

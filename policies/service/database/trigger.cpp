@@ -372,7 +372,7 @@ SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const Sit
         !(s.endpoints[e].group.excused && only_inconclusive(c, e));
     note(w.application_down, others_fail || (application_justifies_failover(c, e) && !may_be_ours(c, e)));
     const Switch* moving = moving_switch(s, c);
-    const bool by_us = moving && (moving->fence.begun() || moving->promotion_begun);
+    const bool by_us = moving && (moving->fence.begun() || moving->promotion_begun());
     // A new process detects the failure again that its predecessor has counted.
     const bool counted = !w.losses.empty() && w.losses.back() < s.born && site.claimed <= w.losses.back();
     if (w.database_down && !failed && site.known && !by_us && !counted) {

@@ -96,10 +96,6 @@ bool confirms_every_commit(const MemberState& standby, EndpointIndex from, const
     return primary && confirms_every_commit(standby, *primary);
 }
 
-Duration time_to_fence(const ServiceState& s, const ServiceContext& c, EndpointIndex from) {
-    return detection_time(c, from) + failover_delay(s, c);
-}
-
 std::string unobserved_writes(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     const auto from = seat(s, c);
     if (!from) return {};
@@ -130,7 +126,7 @@ bool is_unobserved_too_long(const Switch& w, const ServiceState& s, const Servic
             if (!database.max_lag) return;
             const Duration allowed_loss = *database.max_lag + believed_for(standby.spec.check->timing);
             const Instant since = std::max(observed, end_of_hooks(w, c));
-            too_long |= silence(c, *from, since) > allowed_loss + time_to_fence(s, c, *from);
+            too_long |= silence(c, *from, since) > allowed_loss + detection_time(c, *from) + failover_delay(s, c);
         });
     return too_long;
 }

@@ -17,9 +17,6 @@ std::string unobserved_writes(const ServiceState& s, const ServiceContext& c, En
 /// Whether the primary in `from` can never commit without this standby.
 bool confirms_every_commit(const MemberState& standby, EndpointIndex from, const ServiceContext& c);
 
-/// The longest time from the loss of the datacenter until the first hook of its failover.
-Duration time_to_fence(const ServiceState& s, const ServiceContext& c, EndpointIndex from);
-
 /// Whether the silence has lasted longer than the ordinary loss of a datacenter takes to be noticed, plus
 /// `failover.after` and the data loss that G2 allows. The time until the end of the switch's latest hook does
 /// not count.

@@ -230,7 +230,7 @@ LatchDecision judge_latch(const ServiceState& s, const ServiceContext& c) {
     if (!p || p->follow_primary) return {}; // it may have been otherwise before a reload
     if (!s.start.served()) return d;
     if (!s.runbook.drill_held.empty()) return d; // what would have to run first is not run
-    if (s.running && s.running->step < SwitchStep::after_failover) return d; // the switch decides
+    if (s.running && s.running->step() < SwitchStep::after_failover) return d; // the switch decides
     if (review_provisional(d, s, c)) return d;
     const auto best = best_place(s, c);
     if (!best) return d;

@@ -15,7 +15,7 @@ bool failover_would_ask(const ServiceState& s, const ServiceContext& c, Endpoint
     const auto claims = claims_of(s, c);
     const Outage outage = outage_of(s, c, claims);
     const bool application = outage.kind == Outage::Kind::application_down;
-    const Switch draft{.cause = application ? SwitchCause::application_down : SwitchCause::primary_gone,
+    const Switch draft{.origin = {application ? SwitchCause::application_down : SwitchCause::primary_gone},
                        .from = c.datacenter(s.followed->endpoint),
                        .to = c.datacenter(to)};
     return !needs_operator(blockers(GateStep::start, draft, {s, c, claims, outage.person})).empty();

@@ -45,8 +45,8 @@ bool reports_read_only(const MemberState& m) { return m.health.last.facts->read_
 /// A switch stops writes on purpose, until a probe after its promote hook finds the new primary read-only.
 bool switch_explains(Turn& t, EndpointIndex place) {
     const Switch* w = moving_switch(t.s, t.c);
-    if (!w || !(w->fence.begun() || w->promotion_begun)) return false;
-    const bool promoted = w->promotion_begun && (w->waits() || w->step >= SwitchStep::await_role);
+    if (!w || !(w->fence.begun() || w->promotion_begun())) return false;
+    const bool promoted = w->promotion_begun() && (w->waits() || w->step() >= SwitchStep::await_role);
     const MemberState* m = promoted && w->to == t.datacenter(place) ? stuck_primary(t.c, place) : nullptr;
     if (!m || !reports_read_only(*m)) return true;
     if (t.s.cannot_commit || m->health.last.begun >= t.c.now.at(w->step_since)) return false;

@@ -49,8 +49,8 @@ std::vector<std::string> Danger::data() const {
 
 std::vector<std::string> Danger::unknown() const {
     using enum BlockerId;
-    auto texts = texts_of(blockers, {target_unhealthy, never_passed, old_primary_unseen, unknown_site,
-                                     without_cluster, without_peer});
+    auto texts = texts_of(blockers, {turned_back, target_unhealthy, never_passed, old_primary_unseen,
+                                     unknown_site, without_cluster, without_peer});
     for (const Blocker& b : blockers)
         if (b.flag == Blocker::Flag::while_frozen) texts.push_back(b.text);
     return texts;
@@ -92,9 +92,9 @@ std::vector<Offer> ways_on(const Switch& s, const Danger& danger) {
     const std::string command = to_string(approval);
     const auto has_flag = [](const Blocker& b) { return b.flag != Blocker::Flag::none; };
     const bool risky = danger.frozen || std::ranges::any_of(danger.blockers, has_flag);
-    if (s.rollback) return {{"To run the unfence hook", command, risky}};
+    if (s.rollback()) return {{"To run the unfence hook", command, risky}};
     if (!danger.act().empty()) return {{"To continue anyway", command, true}};
-    if (!danger.restart.empty())
+    if (!danger.restart.empty() || (s.holds_primary() && danger.bars_approval()))
         return ways_from_fence(s, danger, {"To promote " + s.to + " instead", command, risky});
     if (!danger.fence_again) return {{"To continue", command, risky}};
     std::get<Approve>(approval.what).accept_two_primaries = true;
@@ -125,7 +125,7 @@ OperatorMessage waiting_text(const Switch& s, const Danger& danger) {
     if (s.waits_behind_fence()) add_sentence(text, fence_text(s));
     add_sentence(text, danger.restart);
     add_sentence(text, danger.text());
-    for (const std::string& why : {s.reason, current_wait_text(s, danger)})
+    for (const std::string& why : {s.origin.reason, current_wait_text(s, danger)})
         if (text.find(as_sentence(why)) == text.npos) add_sentence(text, why);
     if (!danger.act().empty()) add_sentence(text, "first " + danger.act());
     add_sentence(text, danger.first_check);

@@ -17,7 +17,7 @@ struct Danger {
     std::string read_only{};  ///< why clients could not write after the switch; empty: they could
     bool fence_again = false; ///< a required fence has failed, and an approval runs it again
     bool frozen = false;      ///< a freeze holds the service
-    std::string restart{};    ///< how to start the primary that an automatic failover has stopped
+    std::string restart{};    ///< how to start the primary that the switch has stopped
     std::string unfence{};    ///< the command that runs `unfence` for that; empty: there is no such hook
     std::string first_check{}; ///< what an operator has to find out before an approval
 

@@ -11,7 +11,7 @@ namespace fairway::policies {
 
 static Switch assumed_failover(const ServiceState& s, const ServiceContext& c,
                                std::optional<EndpointIndex> to) {
-    Switch draft{.cause = SwitchCause::primary_gone};
+    Switch draft{.origin = {SwitchCause::primary_gone}};
     if (s.followed) draft.from = c.datacenter(s.followed->endpoint);
     if (to) draft.to = c.datacenter(*to);
     return draft;

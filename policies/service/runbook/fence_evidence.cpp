@@ -3,9 +3,7 @@
 #include "policies/service/database/data_risk.hpp"
 #include "policies/service/database/site_data.hpp"
 #include "policies/service/database/steps.hpp"
-#include "policies/service/database/unobserved.hpp"
 #include "policies/service/sites/site_facts.hpp"
-#include "policies/timeouts.hpp"
 
 #include <algorithm>
 
@@ -31,6 +29,8 @@ bool is_reversible(const Switch& w, const ServiceContext& c) {
     const auto from = c.endpoint_in(w.from);
     if (!from || !c.service.follows_primary() || w.fence.powered_off || !can_roll_back(w, c.service))
         return false;
+    // After a failed fence, an operator may have stopped the primary by hand.
+    if (w.fence.failed() || w.fence.skipped()) return false;
     // No hook reaches a silent datacenter. The fence may have reached it before any probe.
     const auto is_outdated = [&](const MemberState& m) {
         return looked_at(m) && m.health.last.begun < c.now.at(w.fence.ended);
@@ -40,7 +40,7 @@ bool is_reversible(const Switch& w, const ServiceContext& c) {
 
 bool misses_last_writes(const Switch& w, const ServiceState& s, const ServiceContext& c) {
     const auto from = c.endpoint_in(w.from), to = c.endpoint_in(w.to);
-    if (w.source != Switch::Source::returned || w.fence.delivered || !from || !to) return false;
+    if (w.source != Switch::Source::returned || !w.fence.done() || w.fence.delivered || !from || !to) return false;
     bool misses = false;
     site_data(s, c, *to).each_counted([&](const MemberState& m, const SiteDatabase& database) {
         if (m.synchronous || !database.max_lag) return;
@@ -51,11 +51,15 @@ bool misses_last_writes(const Switch& w, const ServiceState& s, const ServiceCon
     return misses;
 }
 
-std::optional<Duration> leeway_of(const Switch& w, const ServiceState& s, const ServiceContext& c) {
-    const auto from = c.endpoint_in(w.from);
-    const bool is_lost_and_off = w.source != Switch::Source::other && w.fence.powered_off;
-    if (!from || !w.awaits_automatic_promotion() || !is_lost_and_off) return std::nullopt;
-    return time_to_fence(s, c, *from) + slow_power_off;
+bool is_loss_settled(const Switch& w, const ServiceState& s, const ServiceContext& c) {
+    const auto to = c.endpoint_in(w.to);
+    const bool stands = w.awaits_promotion() && !w.fence.voided && !w.waits() && !w.fence.other_target;
+    if (!to || !stands || !w.fence.powered_off || w.no_loss()) return false;
+    bool went_back = false;
+    site_data(s, c, *to).each_counted([&](const MemberState& m, const SiteDatabase&) {
+        went_back |= m.replication->went_back >= c.now.at(w.started) && m.position < m.replication->went_back_from;
+    });
+    return !went_back;
 }
 
 } // namespace fairway::policies

@@ -1,4 +1,4 @@
-// What the probes show of an automatic failover between its fence and its promotion (L17a).
+// What the probes show of a switch between its fence and its promotion (L17a).
 #pragma once
 
 #include "policies/service/service.hpp"
@@ -14,7 +14,8 @@ bool is_reversible(const Switch& w, const ServiceContext& c);
 /// Whether the datacenter has returned, and its final position has not been seen on the target.
 bool misses_last_writes(const Switch& w, const ServiceState& s, const ServiceContext& c);
 
-/// What the switch may lose beyond G2's bound. Unset unless its fence has switched a lost primary off.
-std::optional<Duration> leeway_of(const Switch& w, const ServiceState& s, const ServiceContext& c);
+/// Whether the lag blocks the failover no longer: the machine is off, so waiting saves no write, and the target
+/// still has the data that was judged or approved when the fence began.
+bool is_loss_settled(const Switch& w, const ServiceState& s, const ServiceContext& c);
 
 } // namespace fairway::policies

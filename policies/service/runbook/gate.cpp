@@ -29,10 +29,11 @@ Blockers Gate::of(GateStep step) && {
 }
 
 Blockers Gate::ahead() && {
-    if (w_.rollback) check_rollback();
-    else if (w_.step >= SwitchStep::after_failover) check_hooks(), check_sole_runner();
+    if (w_.rollback()) check_rollback();
+    else if (w_.step() >= SwitchStep::after_failover) check_hooks(), check_sole_runner();
     else {
         if (!w_.fence.done()) check_never_passed();
+        if (w_.waits() && std::holds_alternative<phase::Unfenced>(w_.phase)) check_turn_back();
         check_forward(GateStep::promote);
         // The operator is shown a shorter silence too, and the approval covers it however long it gets.
         if (std::ranges::count(all_, unobserved_writes, &Blocker::id) == 0) add_unobserved_writes();
@@ -53,7 +54,7 @@ void Gate::add_if(Blocker::Id id, Blocker::Hold hold, std::string text) {
 
 void Gate::check_forward(GateStep step) {
     check_reason();
-    if (by_itself(w_) && !w_.approved && !w_.fence.begun()) check_deletion();
+    if (by_itself(w_) && !w_.origin.approved && !w_.fence.begun()) check_deletion();
     check_hooks();
     check_lock();
     check_source_probed();
@@ -95,7 +96,7 @@ void Gate::check_reason() {
     if (again)
         add(reason_unconfirmed, patient,
             "the fence of " + w_.from + " was interrupted, and it is not known whether it is still needed")
-            .accepted = w_.approved;
+            .accepted = w_.origin.approved;
     else add(reason_unconfirmed, waits, "the failure in " + w_.from + " is probed once more");
     if (c_.votes) all_.back().due = c_.now.mono + 1s; // a vote may be awaited that never comes
 }
@@ -124,19 +125,19 @@ Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w
     if (to) danger.loss = data_loss(s, c, *to, leaves_two_primaries(danger.blockers));
     if (to) danger.read_only = nothing_is_promoted(c, *to);
     danger.fence_again = w.fence.failed() && fence_ahead(w, c.service);
-    if (!w.requested() && only_database_times_out(s, c))
+    if (!w.origin.requested() && only_database_times_out(s, c))
         danger.first_check = "first check from another network whether " + w.from +
                              " still serves clients, and approve only if it does not";
-    if (danger.fence_again && w.is_automatic() && can_roll_back(w, c.service) && c.service.follows_primary())
-        danger.first_check =
-            "the fence may also have stopped the primary. To start it again, use `switch --abort`";
-    if (w.awaits_automatic_promotion() && w.waits_behind_fence() && c.service.follows_primary()) {
-        const bool has_hook = can_roll_back(w, c.service);
-        if (has_hook) danger.unfence = command_text(Abort{c.service.title()}, s, c);
+    if (!w.waits() || !w.holds_primary() || !c.service.follows_primary()) return danger;
+    const bool has_hook = can_roll_back(w, c.service);
+    if (has_hook) danger.unfence = command_text(Abort{c.service.title()}, s, c);
+    if (w.waits_behind_fence())
         danger.restart = w.fence.powered_off ? "to start it again, switch its machine on"
                          : has_hook          ? "to start it again, abort the switch"
                                              : "to start it again, undo the fence manually";
-    }
+    else if (has_hook && !w.fence.done() && !w.fence.skipped())
+        danger.first_check =
+            "the fence may also have stopped the primary. To start it again, use `switch --abort`";
     return danger;
 }
 

@@ -41,6 +41,7 @@ class Gate {
     void check_first_answer();
     void check_deletion();
     void check_earlier_failovers();
+    void check_turn_back();
     void check_standstill();
     void check_readiness();
     bool sees_no_leader(EndpointIndex e) const;

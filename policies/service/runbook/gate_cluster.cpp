@@ -14,7 +14,7 @@ void Gate::check_records() {
 
 /// Once the target is the primary, the remaining hooks wait for the lock without an operator.
 void Gate::check_lock() {
-    if (!to_ || seat(s_, c_) == to_ || w_.step >= SwitchStep::await_role) return;
+    if (!to_ || seat(s_, c_) == to_ || w_.step() >= SwitchStep::await_role) return;
     if (std::string why = abandoned_lock(s_, c_); !why.empty())
         add(without_cluster, asks, std::move(why), Flag::without_cluster);
 }
@@ -28,10 +28,10 @@ void Gate::check_sole_runner() {
             c_.votes->cluster.nodes[*runner].name + " runs the runbook, and takes over the switch");
 }
 
-/// The peer cannot have promoted by itself during an automatic failover that this process has begun, and a
+/// The peer cannot have promoted by itself during a switch that this process has begun, and a
 /// rollback restores the primary that the peer knows (L30).
 bool Gate::undoes_own_fence() const {
-    return c_.votes && c_.votes->is_pair() && w_.is_automatic() && c_.now.at(w_.started) >= s_.born &&
+    return c_.votes && c_.votes->is_pair() && c_.now.at(w_.started) >= s_.born &&
            c_.votes->informed && !other_sole_runner(c_, w_.to);
 }
 
@@ -39,11 +39,12 @@ bool Gate::undoes_own_fence() const {
 /// alone is exempt, and so is what remains to be done after the promotion (L30).
 void Gate::check_peer() {
     if (!c_.votes || !c_.votes->is_pair() || !has_pair_database(c_) || is_in_contact(s_, c_)) return;
-    const bool permitted = w_.operator_name.empty() && may_fail_over_alone(s_, c_);
+    const bool is_failover = w_.fence.begun() ? !w_.no_loss() : w_.origin.is_automatic();
+    const bool permitted = is_failover && may_fail_over_alone(s_, c_);
     const bool cleared = !w_.id.empty() && s_.pair.cleared_switch == w_.id;
     if (permitted || cleared || seat(s_, c_) == to_) return;
     add_without_peer();
-    if (all_.back().id == without_peer && !w_.rollback && may_be_rejoined_by_peer(s_, c_))
+    if (all_.back().id == without_peer && !w_.rollback() && may_be_rejoined_by_peer(s_, c_))
         add(without_cluster, asks,
             "the database in " + w_.from + " responds, so " +
                 c_.model.cluster.nodes[c_.model.cluster.peer()].name + " may be running the rejoin hook",
@@ -59,7 +60,7 @@ void Gate::add_without_peer() {
     }
     std::string text = name + " is unreachable, so " + c_.model.node.name + " cannot confirm that " +
                        w_.from + " still has the primary";
-    if (!w_.rollback)
+    if (!w_.rollback())
         text += ". If the old primary can start again, keep it off until " + name + " is connected";
     add(without_peer, asks, std::move(text)).accepted = false; // A stored approval does not count.
 }
@@ -70,7 +71,7 @@ void Gate::check_current() {
     if (!c_.votes) return;
     if (is_outdated(w_, c_)) add(not_current, waits, "another name server has continued the switch");
     const Switch* orphan = orphaned_switchover(s_, c_);
-    if (orphan && orphan->instance != w_.instance && !w_.requested() && !w_.fence.begun())
+    if (orphan && orphan->instance != w_.instance && !w_.origin.requested() && !w_.fence.begun())
         add(not_current, waits, "switch " + orphan->id + " has fenced the primary, and is still open");
     if (c_.votes->asks(c_.now.mono))
         add(not_current, waits, "the other name servers have not been queried yet").due =

@@ -4,7 +4,6 @@
 #include "policies/service/database/site_data.hpp"
 #include "policies/service/database/standbys.hpp"
 #include "policies/service/database/unobserved.hpp"
-#include "policies/service/runbook/after_fence.hpp"
 #include "policies/service/runbook/fence_evidence.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
 #include "policies/service/sites/site_facts.hpp"
@@ -23,14 +22,14 @@ constexpr Duration catch_up_probed_every = 500ms;
 
 /// What has to work in the target before its promotion: the application, or a cold standby's copy.
 void Gate::check_target(Blocker::Hold unverified) {
-    if (!to_ || !follows() || w_.promotion_begun) return;
+    if (!to_ || !follows() || w_.promotion_begun()) return;
     const EndpointState& target = s_.endpoints[*to_];
-    const bool fenced = w_.awaits_automatic_promotion() || has_unended_fence(w_);
+    const bool fenced = w_.holds_primary();
     if (fenced && target.excluded) add(not_ready, asks, w_.to + " is out of rotation");
     if (!c_.service.has_cold_standbys()) {
         if (fenced && target_down(c_, *to_)) add(not_ready, asks, "the database in " + w_.to + " is down");
         // It has passed until the fence began, and may fail only for lack of a primary.
-        if (application_is_down(target) && (!fenced || is_reversible(w_, c_)))
+        if (application_is_down(target) && (!fenced || w_.fence.failed() || is_reversible(w_, c_)))
             add(target_unhealthy, asks,
                 "the application in " + w_.to +
                     " is unhealthy. Clients fail unless it recovers after the promotion",
@@ -47,7 +46,7 @@ void Gate::check_target(Blocker::Hold unverified) {
 /// A primary is not fenced for a standby that cannot take over. After the fence, the promote hook tries
 /// anyway.
 void Gate::check_promotable() {
-    if (to_ && !w_.fence.begun() && !w_.promotion_begun)
+    if (to_ && !w_.fence.begun() && !w_.promotion_begun())
         add_if(not_promotable, asks, cannot_be_promoted(s_, c_, *to_));
 }
 
@@ -60,19 +59,20 @@ void Gate::check_restore() {
 
 void Gate::check_data() {
     // The lag of a copy means nothing while it is promoted, and a restore may take hours.
-    if (c_.service.has_cold_standbys() && w_.promotion_begun) return;
+    if (c_.service.has_cold_standbys() && w_.promotion_begun()) return;
     if (restores()) return check_restore();
     // A planned switch proves by positions that nothing is lost. A failover may be approved with a loss.
     // Without a fence hook the primary goes on writing until an operator stops it.
-    const bool by_hand = w_.step == SwitchStep::promote && !w_.fence.begun();
+    const bool by_hand = w_.step() == SwitchStep::promote && !w_.fence.begun();
     const bool proves =
-        w_.by_positions() && !by_hand && (w_.cause != SwitchCause::requested_failover || w_.fence.begun());
+        w_.by_positions() && !by_hand && (w_.origin.cause != SwitchCause::requested_failover || w_.fence.begun());
     // What was judged stays judged but for a lag that has grown: a dead primary cannot be sampled again.
-    if (!to_ || proves || (w_.data_judged && !lag_exceeds(s_, c_, *to_))) return;
-    auto risk = rpo_guard(s_, c_, *to_, leeway_of(w_, s_, c_));
+    if (!to_ || proves || (w_.loss.judged && !lag_exceeds(s_, c_, *to_))) return;
+    if (is_loss_settled(w_, s_, c_)) return;
+    auto risk = rpo_guard(s_, c_, *to_);
     if (!risk) return;
     const auto lag = lag_of(s_, c_, *to_);
-    add(data_at_risk, asks, std::move(*risk)).accepted &= !w_.shown_lag || !lag || *lag <= 2 * *w_.shown_lag;
+    add(data_at_risk, asks, std::move(*risk)).accepted &= !w_.loss.shown_lag || !lag || *lag <= 2 * *w_.loss.shown_lag;
 }
 
 void Gate::add_unobserved_writes() {
@@ -80,15 +80,18 @@ void Gate::add_unobserved_writes() {
         add_if(unobserved_writes, asks, policies::unobserved_writes(s_, c_, *to_));
 }
 
-/// The primary may go on writing until it is fenced. An operator who requests a failover has decided.
+/// The primary may go on writing until it is fenced, and an operator may start it again after a page. An operator
+/// who requests a failover has decided.
 void Gate::check_silence() {
-    if (!to_ || !has(Hook::Step::promote) || w_.requested() || w_.fence.done()) return;
+    const bool is_stopped = w_.fence.done() && !(w_.waits() && w_.awaits_promotion());
+    const bool is_decided = w_.no_loss() || (w_.origin.requested() && !w_.fence.done());
+    if (!to_ || !has(Hook::Step::promote) || is_stopped || is_decided) return;
     if (is_unobserved_too_long(w_, s_, c_, *to_)) add_unobserved_writes();
 }
 
 /// With synchronous replication another standby may be the only one that has the last commits.
 void Gate::check_ranking() {
-    if (!from_ || !to_ || w_.no_loss() || w_.promotion_begun) return;
+    if (!from_ || !to_ || w_.no_loss() || w_.promotion_begun()) return;
     const auto since = positions_final(w_, c_, *from_);
     if (!since) return;
     Ranking r = rank_standbys(s_, c_, *from_, *to_, *since);

@@ -6,7 +6,7 @@ namespace fairway::policies {
 
 /// One unhealthy standby application does not hold back the failover from a lost primary.
 void Gate::check_followers() {
-    if (w_.cause == SwitchCause::primary_gone || w_.fence.begun() || w_.promotion_begun) return;
+    if (w_.origin.cause == SwitchCause::primary_gone || w_.fence.begun() || w_.promotion_begun()) return;
     auto stranded = stranded_follower(s_, c_, w_.to);
     if (!stranded || stranded->is_waived({.unknown = w_.accepts_unknown()})) return;
     using enum Stranded::Cause;
@@ -19,7 +19,7 @@ void Gate::check_followers() {
 
 /// After the fence the frozen answer has no primary either way.
 void Gate::check_frozen_followers() {
-    if (w_.fence.begun() || w_.promotion_begun) return;
+    if (w_.fence.begun() || w_.promotion_begun()) return;
     const ServiceState* frozen = frozen_follower(s_, c_);
     if (!frozen) return;
     const std::string text = c_.model.services[frozen->index].title() +

@@ -9,7 +9,7 @@ namespace fairway::policies {
 
 /// The old primary gets its writes back only if the target is provably still a standby.
 void Gate::check_rollback() {
-    expect(!w_.promotion_begun, "a promotion that may have happened is not rolled back");
+    expect(!w_.promotion_begun(), "a promotion that may have happened is not rolled back");
     check_hooks();
     if (!undoes_own_fence()) check_sole_runner();
     check_peer();

@@ -42,7 +42,8 @@ void Gate::check_old_primary() {
     const SiteClaim& site = e_.claims[*from_];
     std::optional<bool> claims = source_claims(w_, c_, site);
     // Another name server may be the first to notice that the old primary is back.
-    if (c_.votes && claims == false && by_itself(w_) && !site.answers && database_is_disputed(c_, *from_))
+    const bool is_unattended = w_.fence.begun() ? !w_.waits() : by_itself(w_);
+    if (c_.votes && claims == false && is_unattended && !site.answers && database_is_disputed(c_, *from_))
         claims.reset();
     const bool fence = fence_ahead(w_, c_.service), stands = !site.ended() || site.back_unseen();
     const Contradiction witness = w_.fence.done() || stands ? Contradiction{} : witness_of(c_, *from_);
@@ -70,7 +71,7 @@ void Gate::check_old_primary() {
 
 void Gate::check_witnesses() {
     const bool touches_data = has(Hook::Step::fence) || has(Hook::Step::promote);
-    if (!from_ || w_.requested() || w_.fence.done() || !touches_data) return;
+    if (!from_ || w_.origin.requested() || w_.fence.done() || !touches_data) return;
     const bool fails = application_fails(c_, *from_) || group_fails(s_.endpoints[*from_]);
     if (fails && requires_fence(c_.service)) return;
     Contradiction witness = witness_of(c_, *from_);
@@ -106,7 +107,7 @@ void Gate::check_sites() {
 void Gate::check_target_without_role() {
     const std::string database = "the database in " + w_.to;
     if (!responds_without_role(c_, *to_)) add(target_unseen, waits, database + " has not responded recently");
-    else if (!w_.promotion_begun && !s_.endpoints[*to_].succession.promoted)
+    else if (!w_.promotion_begun() && !s_.endpoints[*to_].succession.promoted)
         add(target_unseen, patient, database + " responds, but is neither a primary nor a standby");
 }
 

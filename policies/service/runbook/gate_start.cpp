@@ -27,7 +27,7 @@ void Gate::check_start() {
     if (e_.assumed) check_standstill();
     else if (c_.votes && hooks && !runs_hooks(s_, c_, *to_, false)) add(no_runner, asks, why_no_runner());
     if (!e_.assumed) check_records(), check_lock(), check_peer();
-    if (w_.cause == SwitchCause::application_down && !requires_fence(c_.service))
+    if (w_.origin.cause == SwitchCause::application_down && !requires_fence(c_.service))
         add(no_required_fence, asks, database_runs_on());
     if (c_.forgetful && hooks)
         add(not_storable, asks,
@@ -83,7 +83,7 @@ void Gate::check_earlier_failovers() {
             add(outage_unproved, asks,
                 "the primary in " + w_.from +
                     " and its application have not passed since their fence was undone");
-        if (w_.cause != SwitchCause::application_down || !history.failed_over) continue;
+        if (w_.origin.cause != SwitchCause::application_down || !history.failed_over) continue;
         if (const Instant until = *history.failed_over + failover_counts_for; c_.now.mono < until)
             add(outage_unproved, asks,
                 "the database had an automatic failover at " +
@@ -93,9 +93,21 @@ void Gate::check_earlier_failovers() {
     }
 }
 
+/// The same approval would stop the primary, and turn back, once more. The application in the target passes again
+/// by now, so only this blocker offers the option that completes the switch.
+void Gate::check_turn_back() {
+    for (const ServiceState* initiator : initiators_of(s_, c_)) {
+        const SwitchHistory& history = initiator->history;
+        if (!history.unproven || history.turned_back.empty()) continue;
+        const std::string text = "the previous switch has turned back: " + history.turned_back;
+        if (history.target_unhealthy) add(target_unhealthy, asks, text, Flag::accept_unhealthy);
+        else add(turned_back, asks, text);
+    }
+}
+
 /// A deleted object takes the application away, and leaves the database as it is.
 void Gate::check_deletion() {
-    const bool primary_lives = !follows() || w_.cause == SwitchCause::application_down;
+    const bool primary_lives = !follows() || w_.origin.cause == SwitchCause::application_down;
     if (from_ && primary_lives && !c_.service.hooks.empty())
         add_if(outage_unproved, asks, caused_by_deletion(c_, *from_));
 }
@@ -204,7 +216,7 @@ void Gate::check_runners_reach() {
 }
 
 void Gate::check_never_passed() {
-    std::string why = from_ ? mistyped(c_, *from_, w_.cause) : "";
+    std::string why = from_ ? mistyped(c_, *from_, w_.origin.cause) : "";
     if (!why.empty())
         add(never_passed, asks, std::move(why), Flag::accept_unknown).first = "check the configuration";
 }

@@ -158,7 +158,7 @@ std::string abandonment_text(const Legacy& legacy) {
     const std::string removal =
         legacy.title + " was removed, and no other service has its database and its hooks. ";
     if (const auto& w = legacy.running; w && is_at_work(*w))
-        return removal + "Switch " + w->id + " has ended at the step " + std::string(to_string(w->step)) +
+        return removal + "Switch " + w->id + " has ended at the step " + std::string(to_string(w->step())) +
                ". Check which database is the primary, and complete or undo the switch manually";
     if (!legacy.rejoin) return {};
     return removal + "The old primary in " + legacy.rejoin->datacenter +

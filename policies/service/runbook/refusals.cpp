@@ -200,7 +200,7 @@ std::string refusal_of(const Approve& a, const ServiceState& s, const ServiceCon
     if (!w.waits())
         return "switch " + w.id + " needs no approval. It is under way (" + std::string(step_text(w)) + ")";
     if (std::string other = moved_by_another(s, c); !other.empty()) return other;
-    if (w.cause == SwitchCause::primary_gone && s.claims.claimed && !w.rollback)
+    if (w.origin.cause == SwitchCause::primary_gone && s.claims.claimed && !w.rollback())
         return "the primary responds again, so there is nothing to approve. To move anyway: " +
                command_text(Failover{c.service.title(), w.to}, s, c);
     const Danger danger = danger_of(s, c, w, claims_of(s, c));
@@ -224,10 +224,10 @@ std::string refusal_of(const Abort& a, const ServiceState& s, const ServiceConte
     const bool rolls_back = abort_rolls_back(a, s, c);
     if (const auto why = rolls_back ? std::nullopt : past_return(w, s.running.hook_running(), a.force))
         return "switch " + w.id + " cannot be aborted: " + *why;
-    const bool restarts_primary = rolls_back && w.is_automatic() && c.service.follows_primary();
-    if (w.requested() || s.frozen || restarts_primary || !runbook_view(s, c, claims_of(s, c)).cause_holds)
+    const bool restarts_primary = rolls_back && c.service.follows_primary();
+    if (w.origin.requested() || s.frozen || restarts_primary || !runbook_view(s, c, claims_of(s, c)).cause_holds)
         return {};
-    return "switch " + w.id + " would restart at once, because its cause persists: " + as_sentence(w.reason) +
+    return "switch " + w.id + " would restart at once, because its cause persists: " + as_sentence(w.origin.reason) +
            (w.waits() ? " It does nothing without your approval." : "") +
            " To abort it, freeze the service, then use --abort --while-frozen: fairwayctl freeze --service " +
            c.service.title();

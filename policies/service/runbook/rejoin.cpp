@@ -80,7 +80,7 @@ bool is_probed_since_move(const Turn& t, EndpointIndex e) {
 void take_owed_rejoin(Turn& t) {
     if (!t.s.followed || !t.c.service.hooks.contains(Hook::Step::rejoin)) return;
     // A promotion may complete after its switch has ended.
-    if (t.s.running && t.s.running->promotion_begun &&
+    if (t.s.running && t.s.running->promotion_begun() &&
         t.datacenter(t.s.followed->endpoint) == t.s.running->from)
         t.noted |= !std::exchange(t.s.endpoints[t.s.followed->endpoint].owes_rejoin, true);
     if (t.s.running || switch_elsewhere(t.s, t.c) ||
@@ -192,7 +192,7 @@ void await_rejoin(Turn& t, const Switch& done) {
     if (!t.c.service.hooks.contains(Hook::Step::rejoin) || done.from.empty()) return;
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
         t.s.endpoints[e].owes_rejoin = t.s.endpoints[e].succession.superseded && t.datacenter(e) != done.from;
-    t.s.rejoin = Rejoin{done.id,       done.from,   done.to, t.c.now.wall, "", done.promotion_begun,
+    t.s.rejoin = Rejoin{done.id,       done.from,   done.to, t.c.now.wall, "", done.promotion_begun(),
                         done.instance, done.alone()};
     t.s.rejoin_hook.running = false;
     t.noted = true;

@@ -14,10 +14,10 @@
 #include "policies/service/decided.hpp"
 #include "policies/service/latch/provisional.hpp"
 #include "policies/service/overrides/rulings.hpp"
-#include "policies/service/runbook/after_fence.hpp"
 #include "policies/service/runbook/automatic_start.hpp"
 #include "policies/service/runbook/fence_evidence.hpp"
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/next_action.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/sites/eligibility.hpp"
 #include "policies/service/sites/site_facts.hpp"
@@ -101,7 +101,7 @@ class Stage {
             take_over();
         if (!d_.running) return;
         Switch& w = *d_.running;
-        if (w.is_past_fence() && (!w.rollback || w.fence.done())) {
+        if (w.is_past_fence() && (!w.rollback() || w.fence.done())) {
             w.while_frozen = d_.durable = true;
             return due(c_.now.mono + 1ms);
         }
@@ -118,7 +118,7 @@ class Stage {
     /// What keeps a switch to `to` from beginning by itself.
     Blockers at_start(SwitchCause cause, EndpointIndex to, const std::string& unproved = {}) {
         const auto from = seat(s_, c_);
-        const Switch draft{.cause = cause, .from = from ? c_.datacenter(*from) : "", .to = c_.datacenter(to)};
+        const Switch draft{.origin = {cause}, .from = from ? c_.datacenter(*from) : "", .to = c_.datacenter(to)};
         Blockers all = blockers(GateStep::start, draft, {s_, c_, claims_, unproved});
         await(all);
         return all;
@@ -136,8 +136,8 @@ class Stage {
     /// One that an operator has named or approved never changes (L16).
     void prefer_most_advanced() {
         Switch& running = *d_.running;
-        if (!by_itself(running) || d_.hook_running || running.promotion_begun || running.rollback ||
-            running.step > SwitchStep::promote)
+        if (running.target_is_fixed || running.waits() || d_.hook_running || running.promotion_begun() ||
+            running.step() > SwitchStep::promote)
             return;
         const auto better = more_advanced_standby(running, s_, c_);
         if (!better) return;
@@ -149,11 +149,11 @@ class Stage {
     void replace_lost_target() {
         const Switch& w = *d_.running;
         const auto to = c_.endpoint_in(w.to);
-        if (!to || !w.awaits_automatic_promotion() || d_.hook_running || !c_.service.follows_primary())
+        if (!to || w.target_is_fixed || !w.holds_primary() || d_.hook_running || !c_.service.follows_primary())
             return;
         if (!target_down(c_, *to) && !s_.endpoints[*to].excluded) return;
         const auto other = best_standby(s_, c_);
-        if (other && other != to && !rpo_guard(s_, c_, *other, leeway_of(w, s_, c_)))
+        if (other && other != to && !rpo_guard(s_, c_, *other))
             change_target(*other, c_.datacenter(*other) + " can take over, and " + w.to + " cannot any more");
     }
 
@@ -161,41 +161,42 @@ class Stage {
         Switch& w = *d_.running;
         w.to = c_.datacenter(to);
         w.fence.delivered = false;
-        if (c_.service.hooks.contains(Hook::Step::prepare)) w.step = SwitchStep::prepare;
+        w.fence.other_target = w.fence.done();
+        if (c_.service.hooks.contains(Hook::Step::prepare)) w.go_to(SwitchStep::prepare);
         begin_step(why);
     }
 
     /// Neither a single probe of the lost datacenter nor a new position of the standby brings a turn (L17a).
     void watch_return() {
         Switch& w = *d_.running;
-        const bool is_lost =
-            w.source == Switch::Source::lost && w.is_automatic() && w.step <= SwitchStep::promote;
+        const bool is_lost = w.source == Switch::Source::lost && w.step() <= SwitchStep::promote;
         if (is_lost && w.fence.begun() && source_has_returned(w, c_)) {
             w.source = Switch::Source::returned;
             d_.durable = true;
         }
-        if ((is_lost && !w.waits()) || w.awaits_automatic_promotion() || has_unended_fence(w))
+        const bool may_resume = w.waits_for(Wait::Cause::blocker) && (w.rollback() || w.promotion_begun());
+        if ((is_lost && !w.waits()) || w.holds_primary() || may_resume)
             due(c_.now.mono + (w.waits() ? 1000ms : 250ms));
     }
 
     /// The process that had the switch `until` then may have begun `unfence`, and that record may be lost.
     void void_old_fence(WallTime until) {
         Switch& w = *d_.running;
-        if (!w.awaits_automatic_promotion() || w.fence.powered_off || !can_roll_back(w, c_.service)) return;
-        if (until - w.fence.ended >= last_writes_arrive_within)
+        if (!w.awaits_promotion() || w.fence.powered_off || !can_roll_back(w, c_.service)) return;
+        if (until - w.fence.ended >= undo_delay(w))
             d_.durable |= !std::exchange(w.fence.voided, true);
     }
 
-    /// A restart forgets the lag and relies on `data_judged`, so that must not outlast a lag above `max_lag`.
+    /// A restart forgets the lag and relies on `AllowedLoss::judged`, so that must not outlast a lag above `max_lag`.
     void review_lag() {
         Switch& w = *d_.running;
         const auto to = c_.endpoint_in(w.to);
-        if (!to || w.requested() || !w.operator_name.empty() || !w.fence.begun() || w.promotion_begun) return;
-        const bool at_risk = lag_exceeds(s_, c_, *to) && rpo_guard(s_, c_, *to, leeway_of(w, s_, c_));
+        if (!to || !w.holds_primary()) return;
+        const bool at_risk = lag_exceeds(s_, c_, *to) && rpo_guard(s_, c_, *to);
         const bool knows_lag = c_.now.at(w.started) >= s_.born && lag_of(s_, c_, *to);
-        const bool judged = !at_risk && (w.data_judged || knows_lag);
-        d_.durable |= judged != w.data_judged;
-        w.data_judged = judged;
+        const bool judged = !at_risk && (w.loss.judged || knows_lag);
+        d_.durable |= judged != w.loss.judged;
+        w.loss.judged = judged;
     }
 
     void begin_step(const std::string& why) {
@@ -232,7 +233,7 @@ class Stage {
         if (const auto when = takeover_due(c_)) due(*when);
         if (!left) return;
         const bool replaceable =
-            d_.running && !d_.hook_running && !d_.running->requested() && !d_.running->fence.begun();
+            d_.running && !d_.hook_running && !d_.running->origin.requested() && !d_.running->fence.begun();
         if (replaceable && orphaned_switchover(s_, c_) && left->is.instance != d_.running->instance)
             end_waiting("switch " + left->is.id + " has fenced the primary, and is still open");
         if (d_.running || (c_.service.follows_primary() && rival_switch(s_, c_))) return;
@@ -244,7 +245,7 @@ class Stage {
         // effect.
         const bool interrupted = w.last_hook && w.last_hook->step == SwitchStep::promote &&
                                  w.last_hook->result == HookRun::Result::none;
-        if (interrupted && w.step == SwitchStep::promote && w.promotion_begun &&
+        if (interrupted && w.step() == SwitchStep::promote && w.promotion_begun() &&
             seat(s_, c_) == c_.endpoint_in(w.to))
             w.wait.reset();
         void_old_fence(c_.now.wall);
@@ -318,13 +319,13 @@ class Stage {
     void judge_waiting_anew() {
         if (!waits()) return;
         const Switch& running = *d_.running;
-        const bool touched = running.step != SwitchStep::prepare || running.fence.begun() ||
-                             running.stepped || running.approved;
-        if (touched || running.cause >= SwitchCause::requested_failover) return;
+        const bool touched = running.step() != SwitchStep::prepare || running.fence.begun() ||
+                             running.stepped || running.origin.approved;
+        if (touched || running.origin.cause >= SwitchCause::requested_failover) return;
         if (another_can_take_over()) return;
         if (is_still_blocked() || follower_fails_over()) return;
         if (std::ranges::any_of(claims_, &SiteClaim::dark)) return; // would be asked about again
-        SwitchCause cause = running.cause;
+        SwitchCause cause = running.origin.cause;
         const bool follows = c_.service.follows_primary();
         if (follows || s_.latch.active) {
             const Outage o =
@@ -345,8 +346,8 @@ class Stage {
     void end_outdated_request() {
         if (!waits()) return;
         const Switch& w = *d_.running;
-        const bool untouched = w.requested() && w.no_loss() && !w.fence.begun() && !w.promotion_begun;
-        if (!untouched || w.rollback || w.wait->blocker.id != BlockerId::data_at_risk) return;
+        const bool untouched = w.origin.requested() && w.no_loss() && !w.fence.begun() && !w.promotion_begun();
+        if (!untouched || w.rollback() || w.wait->blocker.id != BlockerId::data_at_risk) return;
         if (is_still_blocked()) return due(c_.now.mono + 1s); // A falling lag brings no turn.
         end_waiting(w.to + " has caught up. Nothing was fenced, so request the switch again");
     }
@@ -355,7 +356,7 @@ class Stage {
     bool is_still_blocked() const {
         const Switch& w = *d_.running;
         if (!w.waits_for(Wait::Cause::blocker)) return false;
-        const Blockers all = blockers(gate_step(w.step), w, {s_, c_, claims_});
+        const Blockers all = blockers(gate_step(w.step()), w, {s_, c_, claims_});
         return std::ranges::count(all, w.wait->blocker, &Blocker::waiver) > 0;
     }
 
@@ -467,7 +468,7 @@ class Stage {
         d_.durable = true;
         const Switch& running = *d_.running;
         std::string text =
-            wait.empty() ? running.reason : waiting_text(running, danger_of(s_, c_, running, claims_)).text();
+            wait.empty() ? running.origin.reason : waiting_text(running, danger_of(s_, c_, running, claims_)).text();
         if (const std::string away = unreached_nodes_text(c_); wait.empty() && !away.empty())
             text = as_sentence(text) + " " + as_sentence(away);
         auto& said = d_.notes.say(c_, wait.empty() ? Change::switch_started : Change::switch_waiting,
@@ -492,13 +493,13 @@ class Stage {
     /// Before the next step, the site that is left is probed once more.
     void probe_source() {
         const Switch& running = *d_.running;
-        if (const auto from = seat(s_, c_); from && running.rollback && running.stepped && !d_.hook_running)
+        if (const auto from = seat(s_, c_); from && running.rollback() && running.stepped && !d_.hook_running)
             return c_.each_member(*from, [&](const MemberState& m) {
                 if (m.health.last.begun < c_.now.at(*running.stepped)) d_.notes.look.push_back(m.id);
             });
-        if (!s_.followed || d_.hook_running || running.step > SwitchStep::promote) return;
+        if (!s_.followed || d_.hook_running || running.step() > SwitchStep::promote) return;
         if (running.waits()) return;
-        const bool promotes = running.step == SwitchStep::promote;
+        const bool promotes = running.step() == SwitchStep::promote;
         const bool open = promotes && !source_claims(running, c_, claims_[s_.followed->endpoint]);
         if (!open && (!needs_reason() || seen_since_last_step(running, s_, c_))) return;
         c_.each_member(s_.followed->endpoint, [&](const MemberState& m) {
@@ -508,8 +509,8 @@ class Stage {
     }
 
     void advance_runbook(bool held = false) {
-        const SwitchStep was = d_.running->step;
-        RunbookView view = view_of(*d_.running, s_, c_, claims_);
+        const SwitchStep was = d_.running->step();
+        SwitchFacts view = view_of(*d_.running, s_, c_, claims_);
         view.held = held;
         RunbookStep step = advance(*d_.running, d_.hook_running, view);
         d_.durable |= step.changed;
@@ -517,19 +518,19 @@ class Stage {
         await(step.blockers);
         if (step.ended) d_.ended = end_of(*d_.running, step.transitions.back().reason, c_.now.wall);
         std::ranges::move(step.transitions, std::back_inserter(d_.notes.transitions));
-        const SwitchStep is = d_.running->step;
+        const SwitchStep is = d_.running->step();
         const bool moved = was < SwitchStep::after_failover && is >= SwitchStep::after_failover &&
                            is != SwitchStep::obsolete;
         if (moved && !c_.service.follows_primary()) {
             const auto to = c_.endpoint_in(d_.running->to);
             const Switch& w = *d_.running;
             // What the hooks have moved does not return to the fenced site, even if the target has failed.
-            const bool hooked = to && (w.fence.begun() || w.promotion_begun) && !s_.endpoints[*to].excluded;
+            const bool hooked = to && (w.fence.begun() || w.promotion_begun()) && !s_.endpoints[*to].excluded;
             if (to && s_.latch.active != to && (hooked || !target_failed(s_, c_, *to))) {
                 d_.to = to;
-                d_.binds = !by_itself(w) || w.fence.begun() || w.promotion_begun || is_backed(s_, c_, *to);
+                d_.binds = !by_itself(w) || w.fence.begun() || w.promotion_begun() || is_backed(s_, c_, *to);
                 d_.why =
-                    "a switch has moved it to " + d_.running->to + ". " + as_sentence(d_.running->reason);
+                    "a switch has moved it to " + d_.running->to + ". " + as_sentence(d_.running->origin.reason);
             }
         }
         if (!step.ended) {

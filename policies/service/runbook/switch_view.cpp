@@ -4,9 +4,9 @@
 #include "policies/service/database/data_risk.hpp"
 #include "policies/service/database/followers.hpp"
 #include "policies/service/database/pair.hpp"
+#include "policies/service/database/standbys.hpp"
 #include "policies/service/database/trigger.hpp"
 #include "policies/service/database/unreadable.hpp"
-#include "policies/service/runbook/after_fence.hpp"
 #include "policies/service/runbook/fence_evidence.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/sites/site_facts.hpp"
@@ -60,33 +60,32 @@ bool source_serves(const Switch& running, const ServiceContext& c, EndpointIndex
     return source_writes(running, c, from) && !application_fails(c, from);
 }
 
-/// A pair has no other standby. Its failover outlasts a failure of the target while the fence holds, and
-/// until the result of the promotion is known (L30).
-bool awaits_only_standby(const Switch& running, const ServiceState& s, const ServiceContext& c) {
-    if (!c.votes || !has_pair_database(c) || running.no_loss() || !running.fence.done()) return false;
-    const auto from = c.endpoint_in(running.from);
-    return promoted_after_fence(s, c) || (from && !source_serves(running, c, *from));
-}
-
 /// An interrupted promote hook may have left a primary that cannot commit, so that its application fails
 /// until the hook has run again.
 bool may_be_half_promoted(const Switch& running, const ServiceContext& c, EndpointIndex to) {
-    if (running.step != SwitchStep::promote || !running.promotion_begun || !c.service.follows_primary())
-        return false;
     const SiteClaim site = claim_of(to, c.bound[to], c.members, c.now.mono);
     if (responds_without_role(c, to)) return true;
     return !running.waits() && (site.fresh || (!site.judged && !target_down(c, to)));
 }
 
-/// An operator has accepted what fails in the target, or is being asked to. The copy of a cold standby may
-/// also fail while it is promoted.
-bool is_tolerated(const Switch& w, const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
-    if (!c.service.follows_primary() || s.endpoints[to].excluded) return false;
-    const bool offered = w.waits() && w.cause == SwitchCause::primary_gone && !w.stepped && !w.approved;
-    if (c.service.has_cold_standbys())
-        return w.promotion_begun || w.accepts_unknown() || (offered && !site_gone(c, to));
+/// An operator has accepted what fails in the target, or is being asked to.
+bool is_tolerated(const Switch& w, const ServiceContext& c, EndpointIndex to) {
+    const bool offered =
+        w.waits() && w.origin.cause == SwitchCause::primary_gone && !w.stepped && !w.origin.approved;
+    if (c.service.has_cold_standbys()) return w.accepts_unknown() || (offered && !site_gone(c, to));
     const bool accepted = w.waivers.contains({BlockerId::target_unhealthy});
     return (offered || accepted) && !target_down(c, to);
+}
+
+/// During the promotion the application may fail for lack of a primary, and the copy of a cold standby because it
+/// is being promoted. A pair keeps the switch until the result of the promotion is known (L30).
+bool has_lost_target(const Switch& w, const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+    if (!target_failed(s, c, to)) return false;
+    if (!c.service.follows_primary()) return true;
+    if (!w.promotion_begun()) return s.endpoints[to].excluded || !is_tolerated(w, c, to);
+    if (c.votes && has_pair_database(c) && !w.no_loss() && promoted_after_fence(s, c)) return false;
+    if (may_be_half_promoted(w, c, to)) return false;
+    return s.endpoints[to].excluded || (!c.service.has_cold_standbys() && target_down(c, to));
 }
 
 } // namespace
@@ -109,7 +108,7 @@ bool is_planned(const ServiceState& s, const ServiceContext& c, EndpointIndex fr
 bool repeats_fence(const Switch& running, const ServiceState& s, const ServiceContext& c) {
     const bool paused = c.votes || running.fence.failed() || running.waits();
     return paused && running.fence.begun() && !running.fence.voided && !s.running.hook_running() &&
-           running.step == SwitchStep::fence;
+           running.step() == SwitchStep::fence;
 }
 
 Instant counts_from(const Switch& running, const MemberState& m, const ServiceContext& c) {
@@ -154,7 +153,7 @@ std::optional<bool> application_stays_down(const Switch& running, const ServiceS
     if (!claims[e].fresh) // worse, once that is known
         return claims[e].judged ? std::optional(true) : std::nullopt;
     if (by_itself(running)) return s.site.application_down.has_value(); // an answer about us is none
-    const bool fails = running.approved ? application_fails(c, e) : application_justifies_failover(c, e);
+    const bool fails = running.origin.approved ? application_fails(c, e) : application_justifies_failover(c, e);
     return fails || group_fails(s.endpoints[e]);
 }
 
@@ -176,7 +175,7 @@ bool withdrawal_needs_approval(const ServiceState& s, const ServiceContext& c) {
 
 std::optional<bool> cause_holds(const Switch& running, const ServiceState& s, const ServiceContext& c,
                                 std::span<const SiteClaim> claims) {
-    switch (running.cause) {
+    switch (running.origin.cause) {
     case SwitchCause::requested_failover:
     case SwitchCause::requested_failback:
     case SwitchCause::requested_move: return true;
@@ -208,9 +207,9 @@ std::optional<bool> source_claims(const Switch& running, const ServiceContext& c
     return !answered || probed ? std::optional(false) : std::nullopt;
 }
 
-RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceContext& c,
+SwitchFacts view_of(const Switch& running, const ServiceState& s, const ServiceContext& c,
                     std::span<const SiteClaim> claims) {
-    RunbookView view{.service = c.service, .now = c.now};
+    SwitchFacts view{.service = c.service, .now = c.now, .observed_since = c.now.wall_at(s.born)};
     view.gate = [&running, &s, &c, claims](GateStep step) { return blockers(step, running, {s, c, claims}); };
     view.danger = [&running, &s, &c, claims] { return danger_of(s, c, running, claims); };
     const auto to = c.endpoint_in(running.to), left = seat(s, c);
@@ -218,18 +217,15 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     if (c.votes) view.node = c.model.node.name;
     view.needs_lock = c.votes && c.votes->cluster.etcd && !running.alone();
     view.repeats_fence = repeats_fence(running, s, c);
-    // The end of such a switch would leave the primary stopped.
-    const bool holds_primary =
-        (running.awaits_automatic_promotion() || has_unended_fence(running)) && c.service.follows_primary();
-    if (holds_primary) {
+    if (running.holds_primary() && c.service.follows_primary()) {
         view.source_writes = left && source_writes(running, c, *left);
         view.reversible = is_reversible(running, c);
         view.misses_writes = misses_last_writes(running, s, c);
     }
     if (to) {
-        view.target_failed = target_failed(s, c, *to) && !holds_primary &&
-                             !awaits_only_standby(running, s, c) && !may_be_half_promoted(running, c, *to) &&
-                             !is_tolerated(running, s, c, *to);
+        view.target_failed = has_lost_target(running, s, c, *to);
+        view.other_target =
+            view.target_failed && c.service.follows_primary() && best_standby(s, c).value_or(*to) != *to;
         view.lag = lag_of(s, c, *to);
     }
     if (left) {
@@ -246,13 +242,13 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     const std::string& at = s.followed ? c.datacenter(s.followed->endpoint) : running.from;
     view.role_arrived = at == running.to;
     view.starting = is_starting(s, c) || (view.role_arrived && awaits_frozen_follower(running, s, c));
-    view.still_there = s.claims.claimed && at == running.from;
+    view.source_claims = s.claims.claimed && at == running.from;
     view.role_elsewhere = at != running.to && at != running.from;
     return view;
 }
 
-RunbookView runbook_view(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
-    return s.running ? view_of(*s.running, s, c, claims) : RunbookView{.service = c.service, .now = c.now};
+SwitchFacts runbook_view(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
+    return s.running ? view_of(*s.running, s, c, claims) : SwitchFacts{.service = c.service, .now = c.now};
 }
 
 } // namespace fairway::policies

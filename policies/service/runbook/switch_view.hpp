@@ -20,7 +20,7 @@ bool is_serving(const ServiceState& s, const ServiceContext& c);
 bool responds_without_role(const ServiceContext& c, EndpointIndex e);
 
 /// No operator has asked for the switch or approved it, and it does not wait for one.
-inline bool by_itself(const Switch& running) { return running.operator_name.empty() && !running.waits(); }
+inline bool by_itself(const Switch& running) { return running.origin.operator_name.empty() && !running.waits(); }
 
 /// A switch that is requested now is a planned one: the primary in `from` has not failed. `failover` is the
 /// way to leave a datacenter whose application fails at once, so for it the application counts, too.
@@ -45,12 +45,12 @@ std::optional<bool> cause_holds(const Switch& running, const ServiceState& s, co
 /// has to be probed once more, because what it answered before the last step proves nothing.
 std::optional<bool> source_claims(const Switch& running, const ServiceContext& c, const SiteClaim& site);
 
-RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceContext& c,
+SwitchFacts view_of(const Switch& running, const ServiceState& s, const ServiceContext& c,
                     std::span<const SiteClaim> claims);
 
 /// An agent of the latched site requests no traffic. That is no operator's decision (L12).
 bool withdrawal_needs_approval(const ServiceState& s, const ServiceContext& c);
 
-RunbookView runbook_view(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims);
+SwitchFacts runbook_view(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims);
 
 } // namespace fairway::policies

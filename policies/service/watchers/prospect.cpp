@@ -57,7 +57,7 @@ std::optional<ComingFailover> coming_failover(const ServiceState& s, const Servi
 
 std::string switch_progress(const Switch& w, const std::string& whose) {
     return "a switch to " + w.to + whose +
-           (w.waits() ? " needs approval" : " is under way (" + std::string(to_string(w.step)) + ")");
+           (w.waits() ? " needs approval" : " is under way (" + std::string(to_string(w.step())) + ")");
 }
 
 std::string who_could_take_over(const ServiceState& s, const ServiceContext& c) {

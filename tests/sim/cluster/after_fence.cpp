@@ -23,18 +23,68 @@ void return_during_login(ThreeLocations& s, bool stream_resumes) {
     s.east_links(true, true);
 }
 
+policies::CommandResult approve(ThreeLocations& s) {
+    const auto running = s.report("ns2").services.back().running;
+    REQUIRE(running);
+    return s.approve("ns2", running->id);
+}
+
 } // namespace
 
 TEST_CASE("G10: an outage of the uplink ends with a primary, whatever the power switch") {
-    for (const ShippedFence& fence :
-         {ShippedFence{}, ShippedFence{.power_off_takes = 15s}, ShippedFence{.shares_uplink = true}})
-        for (const Duration lasts : {30s, 35s, 40s, 60s}) {
+    for (const ShippedFence& fence : {ShippedFence{}, ShippedFence{.power_off_takes = 15s},
+                                      ShippedFence{.power_off_takes = 50s}, ShippedFence{.shares_uplink = true}})
+        for (const Duration lasts : {30s, 35s, 40s, 60s, 80s}) {
             ThreeLocations s(after_30s, fence);
             s.interrupt(lasts);
             s.pager.runs(1min);
             INFO(seconds(lasts), " s: ", s.runbook().text(), "\n", s.journal());
             CHECK(s.serves());
         }
+}
+
+TEST_CASE("G10: an approved failover ends with a primary if the site returns during its fence") {
+    for (const Duration power_off_takes : {1s, 15s, 50s})
+        for (const Duration returns_after : {2s, 8s, 30s}) {
+            ThreeLocations s("approval", {.power_off_takes = power_off_takes});
+            s.west().stream_stalls = true;
+            s.east_links(false, false);
+            s.pager.runs(40s);
+            REQUIRE(approve(s).accepted);
+            s.pager.runs(returns_after);
+            s.east_links(true, true);
+            s.pager.runs(90s);
+            INFO(seconds(power_off_takes), " s, ", seconds(returns_after), " s: ", s.runbook().text(), "\n",
+                 s.journal());
+            CHECK(s.serves());
+        }
+}
+
+TEST_CASE("L17a: an approved failover turns back, and the next request offers what would complete it") {
+    ThreeLocations s("approval");
+    s.runbook().programs[Hook::Step::fence].takes = 6s;
+    s.target("10.1.0.1:8080", saying::status(503));
+    s.pager.runs(90s);
+    REQUIRE(approve(s).accepted);
+    s.run_until_hooks("fence east");
+    s.target("10.2.0.1:8080", saying::status(503));
+    s.run_until_hooks("fence east, unfence east");
+    s.target_works("10.2.0.1:8080");
+    s.pager.runs(3min);
+    CHECK(s.east().takes_writes());
+    CHECK(s.runbook().text() == "fence east, unfence east");
+    CHECK(mentions(s.alarm("ns2", "approval"), "has turned back"));
+    CHECK(s.has_paged("critical", "--accept-unhealthy"));
+}
+
+TEST_CASE("L17a: a fence that fails after it has stopped the primary is undone") {
+    ThreeLocations s;
+    s.runbook().programs[Hook::Step::fence] = {.failure = "exit status 1", .fails_late = true};
+    s.target("10.1.0.1:8080", saying::status(503));
+    s.run_until_hooks("fence east, unfence east");
+    s.pager.runs(5min);
+    CHECK(s.east().takes_writes());
+    CHECK(s.runbook().text() == "fence east, unfence east");
 }
 
 TEST_CASE("L17a: a returned site is replaced only if the fence has seen its final position on the target") {
@@ -49,7 +99,7 @@ TEST_CASE("L17a: a returned site is replaced only if the fence has seen its fina
     }
 }
 
-TEST_CASE("L17a: a machine that is off allows a lag of up to the limit of an isolated primary and 20 s") {
+TEST_CASE("L17a: after a power-off the lag does not block the promotion") {
     for (const Duration power_off_takes : {15s, 50s}) {
         ThreeLocations s("automatic", {.power_off_takes = power_off_takes});
         s.runbook().programs[Hook::Step::fence].takes = 55s; // The stop hangs, so the power switch wins.
@@ -59,10 +109,7 @@ TEST_CASE("L17a: a machine that is off allows a lag of up to the limit of an iso
         s.east_links(true, true);
         s.pager.runs(90s);
         INFO(s.pager.log());
-        CHECK(s.west().takes_writes() == (power_off_takes == 15s));
-        CHECK(s.has_paged("critical",
-                          "Fairway has switched off the primary in east for a failover, which cannot "
-                          "continue. To start it again, switch its machine on.") == (power_off_takes == 50s));
+        CHECK(s.west().takes_writes());
     }
 }
 
@@ -87,6 +134,12 @@ TEST_CASE("L17a: after its page, the switch fences again before it promotes") {
     CHECK_FALSE(mentions(s.alarm("ns2", "approval"), "fairwayctl approve"));
     CHECK_FALSE(s.has_paged("critical", "fairwayctl approve"));
     s.west().recover();
+    s.pager.runs(1min);
+    INFO(s.journal());
+    // An operator may have switched east on since the page, and it may be isolated.
+    CHECK(s.runbook().text() == "fence east");
+    CHECK(s.has_paged("critical", "fairwayctl approve"));
+    REQUIRE(approve(s).accepted);
     s.pager.runs(1min);
     CHECK(s.runbook().text() == "fence east, fence east, promote west");
 }

@@ -519,14 +519,12 @@ TEST_CASE("G1: a target that dies during the promotion does not turn a planned s
     CHECK(s.database("east").takes_writes());
 }
 
-TEST_CASE("L17: an operator who gives up a fenced switch gets the rollback") {
+TEST_CASE("L17a: a switchover turns back if the gate refuses its promotion") {
     Verified s(3, runbook_with(and_unfence));
     s.program(Hook::Step::fence).takes = 5s;
     REQUIRE(s.move("shop", "west").accepted);
     s.runs_until_hook(Hook::Step::fence);
-    s.target(db_eu, saying::about_us()); // it may be a primary, so the promotion waits
-    s.runs(1min);
-    REQUIRE(s.gives_up("shop").accepted);
+    s.target(db_eu, saying::about_us()); // it may be a primary, so the gate refuses
     s.runs(10s);
     CHECK(s.runbook().text() == "fence east, unfence east");
     CHECK(s.database("east").takes_writes());

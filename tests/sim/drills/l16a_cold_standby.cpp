@@ -502,7 +502,7 @@ TEST_CASE("L16a: checks that fail while a standby is promoted and started open n
             s.runs(1min);
             if (planned) REQUIRE(s.move("shop", "west").accepted);
             else s.kill("east");
-            REQUIRE(s.runs_until([&] { return s.report("shop").running.value_or(Switch{}).promotion_begun; },
+            REQUIRE(s.runs_until([&] { return s.report("shop").running.value_or(Switch{}).promotion_begun(); },
                                  3min));
             d.at["west"].copy_fails = true;
             while (s.answers("shop") != "west") {

@@ -174,7 +174,7 @@ policies::CommandResult Trial::command(Server& server, const std::string& text, 
         if (switches && !aborts)
             stage.history(*s) = {history.by_hand, stage.now(), true,
                                  history.risked || waives_guarantees(order),
-                                 history.accepts_unhealthy || accepts_unhealthy(order)};
+                                 history.accepts_unhealthy || accepts_unhealthy(order), history.abandoned};
     const std::set<std::string> steered = stage.steered;
     for (const auto& [s, history] : before)
         for (const DrawnService& other : stage.setup.services)
@@ -189,7 +189,8 @@ policies::CommandResult Trial::command(Server& server, const std::string& text, 
     for (const auto& [s, history] : before) {
         if (may_apply && switches) surprises.commanded(*s, preview);
         if (!may_apply) stage.history(*s) = history;
-        else if (aborts) stage.history(*s).risked |= waives_guarantees(order);
+        else if (aborts && waives_guarantees(order))
+            stage.history(*s).risked = true, stage.history(*s).abandoned = stage.now();
         if (result.accepted && aborts && !stage.setup.cluster) stage.history(*s).ordered = long_ago;
     }
     if (!may_apply) stage.steered = steered;

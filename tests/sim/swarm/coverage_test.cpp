@@ -165,7 +165,7 @@ TEST_CASE("swarm: every command and option is drawn or excused") {
         all.setup = draw({seed}).setup;
     for (std::uint64_t seed = 1; seed <= 1500; ++seed)
         for (Event e : draw({seed}).events) {
-            if (e.kind < Kind::exclude || e.during) continue;
+            if (e.kind < Kind::exclude || e.kind == Kind::on_call || e.during) continue;
             e.at = 5s + all.events.size() * 2ms, e.lasts = 1ms;
             all.events.push_back(e);
         }

@@ -44,12 +44,12 @@ std::span<const Exception> exceptions() {
         {abstains, "No needless outage", "internals/rules.md", "A node that cannot know abstains."},
         {last_votes, "No needless outage", "internals/rules.md", "After an orderly shutdown, its last votes count toward the verdict for 60 s."},
 
-        {failed_hook, "Fenced", "guarantees.md", "A hook has failed."},
+        {failed_hook, "Fenced", "guarantees.md", "A hook has failed, other than a fence that has stopped the primary and can be undone."},
         {dead_target, "Fenced", "guarantees.md", "The target's database is down or cannot be read."},
         {no_runner, "Fenced", "guarantees.md", "No name server may run hooks."},
-        {irreversible_loss, "Fenced", "guarantees.md", "The fence cannot be undone, and a promotion would lose more than G2 allows"},
+        {irreversible_loss, "Fenced", "guarantees.md", "The fence cannot be undone, the machine has not just been switched off, and a promotion could lose more than the switch may"},
         {unknown_site, "Fenced", "guarantees.md", "or a third datacenter may have a primary."},
-        {ordered_stop, "Fenced", "guarantees.md", "An operator has excluded the target, or has frozen the service and the switch has needed an operator."},
+        {ordered_stop, "Fenced", "guarantees.md", "An operator has excluded the target, has ended the switch with `--force`, or has frozen the service and the switch has needed an operator."},
 
         {unlinked_node, "G4", "guarantees.md", "A node outside the old primary's datacenter reaches no other node and no etcd."},
         {acts_alone, "G4", "guarantees.md", "A node with `no_quorum: act` is isolated."},

@@ -29,14 +29,10 @@ Duration lag_resolution(const Setup& setup) { return 2 * setup.timing.interval +
 
 void FenceJudge::begun(const Run& run) {
     const DrawnService& s = *stage_.setup.find(run.service);
-    if (run.step != Hook::Step::fence || run.no_loss || !s.follows || run.from.empty()) return;
-    const Site& site = stage_.story.world().site(run.from);
-    const bool lost = !site.alive || !site.reachable || (!site.uplink && !site.vpn);
-    const Truth& from = stage_.truth(s, stage_.site_of(run.from));
-    // The writes since the site fell silent are unknown to every probe.
-    const Duration unseen = from.responds.holds ? 0s : stage_.now() - from.responds.changed;
-    const bool current = missing_writes(stage_, s, run) < unseen + 1s;
-    stops_.try_emplace(stage_.database_of(s), Stop{run, lost, current}).first->second.fence = run;
+    if (run.step != Hook::Step::fence || !s.follows || run.from.empty()) return;
+    const auto [at, is_first] = stops_.try_emplace(stage_.database_of(s), Stop{run});
+    at->second.fence = run;
+    at->second.is_judged_anew = !is_first;
 }
 
 void FenceJudge::ended(const Run& run) {
@@ -46,13 +42,17 @@ void FenceJudge::ended(const Run& run) {
     Stop& stop = found->second;
     const Duration lock = 2 * std::max<Duration>(stage_.setup.fence_timeout, 8s);
     stop.allowance += *run.ended - run.begun + (run.interrupted ? lock : 0s);
-    stop.hook_failed |= !run.ok && !run.interrupted;
-    if (run.step != Hook::Step::fence) return;
-    stop.irreversible |= run.cuts_power || s.yaml.find("unfence") == std::string::npos;
+    const bool is_fence = run.step == Hook::Step::fence;
+    stop.irreversible |= is_fence && (run.cuts_power || s.yaml.find("unfence") == std::string::npos);
+    // A fence that fails after it has stopped a running primary is undone.
+    const bool is_undone = is_fence && run.stopped_primary && !stop.irreversible && !stop.hook_failed;
+    stop.hook_failed |= !run.ok && !run.interrupted && !is_undone;
+    if (!is_fence) return;
+    stop.is_judged_anew |= run.interrupted;
     if (stop.since) return;
     stop.since = stage_.now();
     stop.allowance -= *run.ended - run.begun;
-    ++stage_.counts["Fenced: an automatic fence has ended"];
+    ++stage_.counts["Fenced: a fence has ended"];
 }
 
 bool FenceJudge::can_be_read(const Database& d) {
@@ -82,15 +82,13 @@ bool FenceJudge::has_runner(const Run& fence, const DrawnService& s) {
 
 /// The rows of L17a that promote.
 bool FenceJudge::is_loss_allowed(const Stop& stop, const DrawnService& s) {
-    const Setup& setup = stage_.setup;
-    const Duration lost = missing_writes(stage_, s, stop.fence), resolution = lag_resolution(setup);
-    if (lost + resolution <= max_lag || lost == 0s) return true;
+    // After a page an operator may have started the old primary, where no probe can see it.
+    if (stop.has_paged && !stage_.truth(s, stage_.site_of(stop.fence.from)).responds.holds) return false;
+    const Duration lost = missing_writes(stage_, s, stop.fence);
+    if (lost == 0s || stop.fence.no_loss) return lost == 0s;
     const auto is_off = [&](const std::string& name) { return stage_.target(name).database->powered_off(); };
-    const DrawnService& first = setup.services.front();
-    const bool waits = first.database == s.database && first.yaml.find("after: ") != std::string::npos;
-    const Duration limit = max_lag + resolution + setup.detection() + (waits ? setup.failover_after : 0s);
-    return stop.site_was_lost && stop.data_was_current && lost + resolution <= limit + 20s &&
-           std::ranges::all_of(s.places[stage_.site_of(stop.fence.from)].servers, is_off);
+    return lost + lag_resolution(stage_.setup) <= max_lag ||
+           (!stop.is_judged_anew && std::ranges::all_of(s.places[stage_.site_of(stop.fence.from)].servers, is_off));
 }
 
 std::optional<Excuse> FenceJudge::excuse_for(const Stop& stop, const DrawnService& s) {
@@ -110,7 +108,9 @@ std::optional<Excuse> FenceJudge::excuse_for(const Stop& stop, const DrawnServic
             if (one.drawn.database == s.database && (is_held || one.excluded(to))) return ordered_stop;
         }
     if (stage_.drills.within(now)) return ordered_stop;
-    if (!stop.irreversible) return std::nullopt;
+    if (stage_.history(s).abandoned >= stop.fence.begun) return ordered_stop;
+    const Site& old_site = stage_.story.world().site(stop.fence.from);
+    if (!stop.irreversible && old_site.alive && old_site.reachable && old_site.vpn) return std::nullopt;
     for (std::size_t site = 0; site < stage_.setup.sites; ++site)
         if (site != from && site != to && !std::ranges::all_of(s.places[site].servers, is_usable))
             return unknown_site;
@@ -126,7 +126,7 @@ void FenceJudge::look() {
         const DrawnService& s = *stage_.setup.find(stop.fence.service);
         const DatabaseHistory& history = stage_.history(s);
         const bool has_primary = stage_.database_of(s)->primary() != nullptr;
-        if ((has_primary && !fences) || history.commanded || history.by_hand > stop.fence.begun) {
+        if ((has_primary && !fences) || history.by_hand > stop.fence.begun) {
             at = stops_.erase(at);
             continue;
         }
@@ -135,6 +135,8 @@ void FenceJudge::look() {
         const std::optional<Excuse> excuse = excuse_for(stop, s);
         if (excuse && excuse != stop.excuse) stage_.excused(*excuse);
         stop.excuse = excuse;
+        stop.is_judged_anew |= excuse.has_value();
+        stop.has_paged |= excuse && stage_.waited_for_operator >= stop.fence.begun;
         if (excuse) stop.since = now;
         else if (!fences && now - *stop.since > decided_within + stop.allowance)
             stage_.violated("Fenced", stop.fence.id + " has stopped the primary in " + stop.fence.from +

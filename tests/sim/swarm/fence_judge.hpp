@@ -1,4 +1,4 @@
-// The judge Fenced: a database that an automatic failover has stopped is replaced or runs again (G10).
+// The judge Fenced: a database that a switch has stopped is replaced or runs again (G10).
 //
 // It reads only the world. A request for approval excuses nothing.
 #pragma once
@@ -22,7 +22,8 @@ class FenceJudge {
   private:
     struct Stop {
         Run fence;
-        bool site_was_lost = false, data_was_current = false; ///< when the first fence began
+        bool is_judged_anew = false; ///< The first fence does not stand, or an exception has applied since.
+        bool has_paged = false;      ///< An operator was paged while an exception applied.
         bool irreversible = false, hook_failed = false;
         std::optional<Moment> since{}; ///< the end of the fence, or of the latest exception
         Duration allowance{};          ///< for hooks and locks

@@ -87,6 +87,20 @@ void Trial::follow_offer(Server& server, const std::string& line, bool must_be_a
         stage.violated("Way out", server.name + " offers `" + line + "`, and refuses it: " + result.message);
 }
 
+void Trial::page_operator(const std::string& node, const std::string& service) {
+    if (!on_call_ || ++pages_read_ > most_readings) return;
+    stage.after(on_call_->between(2s, 40s), [this, &server = stage.servers.at(node), service] {
+        if (std::ranges::count(stage.running(), &server) == 0) return;
+        const std::vector<std::string> offers = offered_commands(stage.report(server), service);
+        // The page asks for a check before each of the other options.
+        if (offers.empty() || (accepts_risk(offers.front()) && !offers.front().ends_with("--accept-unhealthy")))
+            return;
+        ++stage.counts["Way out: an operator runs the command of a page"];
+        follow_offer(server, offers.front());
+        stage.changed = stage.disturbed = stage.now();
+    });
+}
+
 Duration default_duration(OverrideKind kind) {
     const policies::Command command{policies::SetOverride{.kind = kind}};
     return std::get<policies::SetOverride>(policies::kind_of(command).blank.what).lasts;

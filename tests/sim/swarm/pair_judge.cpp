@@ -108,7 +108,7 @@ void PairJudge::judge_abstention(Knowledge& k, const Subject& s) {
         s.truth(home).healthy.held_for(now, news_arrive) && !s.server.blind.within(now, news_arrive);
     const policies::Report report = stage_.report(s.server);
     const auto promotes = [](const policies::ServiceReport& r) {
-        return r.running && r.running->promotion_begun;
+        return r.running && r.running->promotion_begun();
     };
     const auto is_unseen = [&](const Database& d) { return !is_readable(stage_, s.server, d); };
     if (std::ranges::any_of(report.services, promotes) &&

@@ -106,7 +106,7 @@ std::string Trial::unrecovered() {
         if (std::string wrong = joined_sites_differ(stage, *server); !wrong.empty()) return wrong;
         for (const Subject& s : subjects_of(stage, *server)) {
             const policies::ServiceReport& r = report_of(report, s.title());
-            if (r.running) return "a switch is still running: " + r.running->reason;
+            if (r.running) return "a switch is still running: " + r.running->origin.reason;
             if (s.served.text != servers[0]->served[s.title()].text)
                 return s.answers() + ", unlike " + servers[0]->name;
             const Database* primary = s.drawn.database ? stage.database_of(s.drawn)->primary() : nullptr;
@@ -180,6 +180,7 @@ void Trial::visit(Duration waited) {
 void Trial::recover() {
     if (stage.violation) return;
     awaiting_hook_.clear();
+    on_call_.reset();
     stage.count_skipped_judges();
     // The operator comes only after the time that a failover has for itself.
     while (!stage.violation && fences.is_pending()) stage.after(5s, [] {}), run();

@@ -213,6 +213,8 @@ class ScheduleDraw {
         add(status_reading, lasts + 120s, lasts + 120s);
     }
 
+    void somebody_is_on_call() { add(on_call, 0s, 0s).at = 1s; }
+
     /// The servers of an application restart one after the other, before or among the other events.
     void deployment() { add(rolling_restart, 0s, r_.chance(0.5) ? 0s : 2min); }
 
@@ -318,6 +320,7 @@ Schedule draw(const Script& script) {
         random.chance(0.3))
         events.in_reverse();
     if ((theme == anything || theme == partitions) && random.chance(0.6)) events.deployment();
+    if (runbook && theme != steady && script.seed % 5 < 2) events.somebody_is_on_call();
     if (!script.events) return s;
     std::vector<Event> kept;
     for (const unsigned number : *script.events) kept.push_back(s.events.at(number));

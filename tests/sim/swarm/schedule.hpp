@@ -27,7 +27,7 @@ enum class Kind {
     // Commands (commands.cpp)
     exclude, force_up, freeze, drill, weight, partial_drain, address_drain, move, approve, abort, hook_command,
     // Overrides that outlast a fault, and the operator who reads the status (operator.cpp)
-    lasting_override, planned_work, status_reading,
+    lasting_override, planned_work, status_reading, on_call,
 };
 // clang-format on
 

@@ -54,6 +54,7 @@ struct DatabaseHistory {
     bool commanded = false;         ///< likewise, at any time
     bool risked = false;            ///< an operator waived a guarantee, as with --accept-two-primaries
     bool accepts_unhealthy = false; ///< an operator has given --accept-unhealthy
+    Moment abandoned = long_ago;    ///< an operator has ended a switch with `--abort --force`
 };
 
 struct Server {

@@ -21,6 +21,7 @@ Trial::Trial(Schedule drawn) : schedule(std::move(drawn)), stage(schedule.setup,
         if (t.change == Change::self_doubt || t.change == Change::self_doubt_over)
             stage.doubts.ended = stage.now();
         if (t.change == Change::switch_waiting) stage.waited_for_operator = stage.now();
+        if (t.change == Change::switch_waiting) page_operator(node, t.service);
         if (t.change == Change::override_expired) stage.changed = stage.now();
         answers.happened(stage.servers.at(node), t);
         hooks.happened(stage.servers.at(node), t);
@@ -150,6 +151,7 @@ void Trial::on_hook(const Run& run) {
 
 void Trial::happen(const Event& e, Server* of_hook) {
     if (e.kind == Kind::status_reading) return follow_offers(*this);
+    if (e.kind == Kind::on_call) return void(on_call_.emplace(e.seed));
     Random random(e.seed);
     const Setup& setup = stage.setup;
     const std::size_t present = setup.services.size() - (stage.wanted.has_extra ? 0 : 1);

@@ -49,6 +49,8 @@ class Trial {
                                     bool while_frozen = false);
     /// Gives a command as the node has printed it (operator.cpp).
     void follow_offer(Server& server, const std::string& line, bool must_be_accepted = false);
+    /// An operator runs the command that the page of a waiting switch offers, and nothing else.
+    void page_operator(const std::string& node, const std::string& service);
     /// Schedules the end of an event.
     void ends(const Event& e, const std::string& what, std::function<void()> repair);
     /// Stops the node, and starts it so much later.
@@ -68,6 +70,8 @@ class Trial {
     void visit(Duration waited);
 
     std::vector<Event> awaiting_hook_;
+    std::optional<Random> on_call_; ///< draws the time until the operator reads a page
+    unsigned pages_read_ = 0;
     std::size_t promotions_ = 0;
     Moment next_look_{}, next_loads_{};
     std::map<std::string, Moment> next_audit_; ///< by server

@@ -121,7 +121,7 @@ void TruthJudge::judge_calm(const Subject& s, const policies::ServiceReport& r) 
     if (r.failing) stage_.violated("Calm", s.answers() + ", which works, and reports that its clients fail");
     const auto& w = r.running;
     // The leader of a group also asks for the sake of the others.
-    if (w && w->waits() && !w->requested() && !w->promotion_begun && !s.service.group &&
+    if (w && w->waits() && !w->origin.requested() && !w->promotion_begun() && !s.service.group &&
         s.served.only_site() == stage_.site_of(w->from) && !stage_.hook_faults.ever())
         stage_.violated("Calm", s.answers() + ", which works, and still asks for the approval of " + w->id);
 }

@@ -33,7 +33,7 @@ inline Report a_report() {
                        .since = t},
                       {.datacenter = "west", .since = t}};
     shop.running =
-        Switch{.id = "shop/3/west", .from = "east", .to = "west", .reason = "gone", .wait = policies::Wait{.text = "\xff bytes"}};
+        Switch{.id = "shop/3/west", .origin = {.reason = "gone"}, .from = "east", .to = "west", .wait = policies::Wait{.text = "\xff bytes"}};
     shop.followed = ClaimRecord{"east", "sys", 3};
     r.services = {shop, {.name = "www.test", .policy = "weighted", .state = ServiceStatus::all_down, .state_detail = "last_good"}};
     Observation seen{

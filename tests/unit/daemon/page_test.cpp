@@ -51,9 +51,9 @@ Report worst_moment() {
         r.alarms.push_back({"redundancy_lost", Severity::warning, s.name, "", "survives one more", fault});
         if (i % 10 == 1) {
             s.running = Switch{.id = s.name + ":e1:west",
+                               .origin = {.reason = "nothing in east answers any more"},
                                .from = "east",
                                .to = "west",
-                               .reason = "nothing in east answers any more",
                                .wait = Wait{}};
             s.stake = Stake{.known = "Nothing in east answers any more.",
                             .loss = "The database in west was <3s> behind.",
@@ -169,7 +169,7 @@ TEST_CASE("a service has moved only while its traffic is away from where it belo
     }
     SUBCASE("a switchover needs an operator only if clients fail") {
         s.state = policies::ServiceStatus::no_primary;
-        s.running = Switch{.step = SwitchStep::promote};
+        s.running = Switch{.phase = phase::Promoting{}};
         CHECK(page::attention_of(s) == Attention::moved);
         s.failing = true;
         CHECK(page::attention_of(s) == Attention::needs_operator);

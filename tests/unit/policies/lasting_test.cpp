@@ -40,34 +40,27 @@ ServiceState eventful(const Model& m) {
         {.id = "shop/1/west", .to = "west", .done = true, .trail = {"a step"}, .node = "ns2", .serial = 4}};
     s.running.begin(Switch{
         .id = "shop/3/west",
-        .cause = SwitchCause::requested_move,
-        .step = SwitchStep::promote,
+        .origin = {SwitchCause::requested_move, "the primary is gone", "ann", true},
         .from = "east",
         .to = "west",
-        .reason = "the primary is gone",
-        .operator_name = "ann",
+        .loss = {Proof::positions, 1500ms, true},
+        .waivers = {{BlockerId::old_primary}, {BlockerId::unknown_site}, {BlockerId::unknown_site, "eu"}},
+        .phase = phase::Undoing{"it refused", true, true},
+        .fence = {.state = Fence::State::done, .ended = now.wall - 40s, .other_target = true},
+        .wait = Wait{Wait::Cause::blocker, "exit status 1", {BlockerId::less_advanced, "eu"}, "ns2"},
+        .while_frozen = true,
         .started = now.wall - 2min,
         .step_since = now.wall - 1min,
-        .wait = Wait{Wait::Cause::blocker, "exit status 1", {BlockerId::less_advanced, "eu"}, "ns2"},
-        .fence = {.state = Fence::State::done, .ended = now.wall - 40s},
-        .proof = Proof::positions,
-        .rollback = Rollback{"it refused", true},
-        .waivers = {{BlockerId::old_primary}, {BlockerId::unknown_site}, {BlockerId::unknown_site, "eu"}},
-        .shown_lag = 1500ms,
-        .approved = true,
-        .while_frozen = true,
-        .data_judged = true,
-        .promotion_begun = true,
-        .overtaken = true,
-        .announced = 60s,
         .stepped = now.wall - 50s,
+        .announced = 60s,
+        .last_hook = HookRun{SwitchStep::fence, now.wall - 55s, HookRun::Result::lost},
         .service = "www.test",
         .epoch = 7,
         .term = 33,
         .instance = "1f",
         .progress = 2,
-        .trail = {"a step"},
-        .last_hook = HookRun{SwitchStep::fence, now.wall - 55s, HookRun::Result::lost}});
+        .overtaken = true,
+        .trail = {"a step"}});
     s.rejoin = Rejoin{"shop/2/east", "west", "east", now.wall - 2h, "exit status 2", true};
     s.lost_writes = LostWrites{3, "/saved", "east", now.wall - 1h};
     s.failed_promotion = FailedPromotion{"shop:e1:west",  now.wall - 5min, 0, 1, "exit status 1",
@@ -142,6 +135,7 @@ TEST_CASE("every field that lasts is stored and read back") {
     ServiceState s = eventful(m);
     s.pair.doubts_standby = s.pair.doubts_break = s.history.unproven = true;
     s.history.failed_over = at(1s).mono;
+    s.history.turned_back = "west is unhealthy", s.history.target_unhealthy = true;
     std::string unset; // The two fields of a pair exclude each other.
     SUBCASE("unbroken") { s.pair.basis = PairStanding::Basis::unbroken, unset = "pair_sole"; }
     SUBCASE("sole") { s.pair.basis = PairStanding::Basis::sole, unset = "pair_unbroken"; }
@@ -220,5 +214,5 @@ TEST_CASE("a reload gives sites other numbers, and everything else stays") {
     CHECK(s.frozen->choices[0].endpoint == 0);
     CHECK(s.frozen->choices[1].endpoint == no_endpoint);
     CHECK(s.absence.unclaimed_since == now.mono - 30s);
-    CHECK(s.running->step == SwitchStep::promote);
+    CHECK(s.running->step() == SwitchStep::unfence);
 }

@@ -22,7 +22,7 @@ struct Walkthrough {
         s = new_switch(service(), cause, "e7", "east", "west", "primary gone in east", wait, at(0s));
     }
     Service& service() { return model.services[0]; }
-    RunbookView view() const {
+    SwitchFacts view() const {
         const auto gate = [this](GateStep step) -> Blockers {
             if (!guard || step > GateStep::promote) return {};
             Blocker b{.id = Blocker::Id::data_at_risk, .text = *guard};
@@ -30,13 +30,13 @@ struct Walkthrough {
             return {b};
         };
         return {.service = model.services[0],
+                .now = at(time),
                 .gate = gate,
                 .danger = [gate] { return Danger{gate(GateStep::promote)}; },
                 .cause_holds = cause_holds,
                 .role_arrived = role_arrived,
                 .role_elsewhere = role_elsewhere,
-                .lag = 3s,
-                .now = at(time)};
+                .lag = 3s};
     }
     void take(RunbookStep step) {
         for (auto& h : step.hooks) asked.push_back(h);
@@ -50,7 +50,7 @@ struct Walkthrough {
         if (!ended) go();
     }
     void approved(bool two_primaries = false) {
-        take(approve(s, hook_running, "ann", view(), {.two_primaries = two_primaries}));
+        take(approve(s, "ann", view(), {.two_primaries = two_primaries}));
         go();
     }
     std::vector<Step> order() const {
@@ -84,7 +84,7 @@ TEST_CASE("L18: prepare, fence, promote, wait for the role, after_failover: each
     w.hook(Step::fence, true);
     CHECK(w.order() == Steps{Step::prepare, Step::fence, Step::promote});
     w.hook(Step::promote, true);
-    CHECK(w.s.step == SwitchStep::await_role);
+    CHECK(w.s.step() == SwitchStep::await_role);
     w.go();
     CHECK_FALSE(w.ended); // Traffic and switch wait for the role
     w.role_arrived = true;
@@ -146,7 +146,7 @@ TEST_CASE("L17: a required fence that fails stops the switch; approval runs it a
     w.hook(Step::fence, false, "exit status 1");
     w.approved(true);
     CHECK(w.order() == Steps{Step::fence, Step::fence, Step::promote});
-    CHECK(w.s.operator_name == "ann");
+    CHECK(w.s.origin.operator_name == "ann");
 }
 
 TEST_CASE("a fence that is not required may fail") {
@@ -176,7 +176,7 @@ TEST_CASE("L17: promote that fails waits; approval asks for it once more with th
     REQUIRE(w.asked.size() == 2);
     CHECK(w.asked[0].switch_id == w.asked[1].switch_id);
     w.hook(Step::promote, true);
-    CHECK(w.s.step == SwitchStep::await_role);
+    CHECK(w.s.step() == SwitchStep::await_role);
 }
 
 TEST_CASE("a fence that is not known to have ended is neither passed over nor run again unasked") {
@@ -324,7 +324,7 @@ TEST_CASE("a requested failback runs its own hook where there is one, else the f
     own.go();
     CHECK(own.order() == Steps{Step::failback});
     own.hook(Step::failback, true);
-    CHECK(own.s.step == SwitchStep::await_role);
+    CHECK(own.s.step() == SwitchStep::await_role);
     Walkthrough other({Step::fence, Step::promote}, SwitchCause::requested_failback);
     other.go();
     CHECK(other.order() == Steps{Step::fence});
@@ -343,9 +343,9 @@ TEST_CASE("L17: a step interrupted by a restart is run again with its id") {
 TEST_CASE("a hook's end that belongs to another switch or step is not taken for this one's") {
     Walkthrough w({Step::fence, Step::promote});
     w.go();
-    auto before = w.s.step;
+    auto before = w.s.step();
     w.take(hook_ended(w.s, w.hook_running, {"shop.test", "another", Step::fence, true, ""}, w.view()));
     w.take(hook_ended(w.s, w.hook_running, {"shop.test", w.s.id, Step::promote, true, ""}, w.view()));
-    CHECK(w.s.step == before);
+    CHECK(w.s.step() == before);
     CHECK(w.hook_running);
 }

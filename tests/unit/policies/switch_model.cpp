@@ -1,6 +1,5 @@
 #include "tests/unit/policies/switch_model.hpp"
 
-#include "policies/service/runbook/after_fence.hpp"
 #include "policies/service/service.hpp"
 #include "tests/unit/policies/builders.hpp"
 
@@ -19,12 +18,13 @@ constexpr Duration a_while = 2min;
 /// The part of a switch that decides its future. Times and texts do not.
 std::string key_of(const Switch& s) {
     const auto letter = [](auto value) { return static_cast<char>('a' + static_cast<int>(value)); };
-    std::string key{letter(s.step),
+    const auto* fencing = std::get_if<phase::Fencing>(&s.phase);
+    std::string key{letter(s.phase.index()),
+                    letter(s.step()),
                     s.wait ? letter(s.wait->cause) : '-',
                     letter(s.fence.state),
-                    letter(s.proof),
-                    letter(s.promotion_begun),
-                    s.rollback ? letter(s.rollback->done + 2 * s.rollback->automatic) : '-',
+                    letter(s.loss.proof),
+                    letter(s.promotion_begun() + 2 * s.rolled_back() + 4 * (fencing && fencing->stopped_primary)),
                     letter(s.source),
                     letter(s.fence.voided + 2 * s.fence.delivered + 4 * s.fence.powered_off)};
     for (const Waiver& waiver : s.waivers) key += letter(waiver.id);
@@ -33,7 +33,7 @@ std::string key_of(const Switch& s) {
 
 bool has_failed_hook(const Switch& s) {
     using enum HookRun::Result;
-    return s.awaits_automatic_promotion() && s.waits() && s.last_hook &&
+    return s.holds_primary() && s.waits() && s.last_hook &&
            (s.last_hook->result == failed || s.last_hook->result == lost);
 }
 
@@ -66,12 +66,11 @@ std::string SwitchState::key() const {
                             w.proved,
                             has_failed_hook(*running),
                             has_failed_hook(*running) && running->last_hook->step == SwitchStep::unfence,
-                            running->operator_name.empty() && !running->requested(),
                             hook.has_value(),
                             hook && hook->first_fence,
                             hook && hook->no_loss,
                             hook && running->last_hook->first_promotion,
-                            running->promotion_begun && running->last_hook->may_still_run(),
+                            running->promotion_begun() && running->last_hook->may_still_run(),
                             hook && running->last_hook->follows_unended})
         key += flag ? '1' : '0';
     return key;
@@ -91,10 +90,10 @@ class SwitchModel::Run {
         result.switch_id = request.switch_id;
         result.step = request.step;
         result.first_fence = request.first_fence;
-        const bool reports = setup_.site_may_return && request.step == Step::fence && result.ok;
-        result.powered_off = reports && !world().source_reachable;
+        const bool reports = setup_.site_may_return && request.step == Step::fence;
+        result.powered_off = reports && result.ok && !world().source_reachable;
         result.stopped_primary = reports && found_primary_;
-        result.delivered = result.stopped_primary && !world().target_behind;
+        result.delivered = result.ok && result.stopped_primary && !world().target_behind;
         call([&] { return hook_ended(s(), hook_running_, result, view()); });
     }
 
@@ -121,17 +120,17 @@ class SwitchModel::Run {
 
     void approve(bool two_primaries) {
         const Danger danger = view().danger();
+        if (std::ranges::count(danger.blockers, BlockerId::not_ready, &Blocker::id) > 0) return; // It is refused.
         world().risk_accepted |= two_primaries;
-        world().rollback_approved = s().rollback.has_value();
+        world().rollback_approved = s().rollback() != nullptr;
         world().loss_accepted |= two_primaries || !danger.data().empty();
-        call([&] {
-            return policies::approve(s(), hook_running_, "ann", view(), {.two_primaries = two_primaries});
-        });
+        call([&] { return policies::approve(s(), "ann", view(), {.two_primaries = two_primaries}); });
     }
     bool needs_risk() { return view().danger().needs(Blocker::Flag::accept_two_primaries); }
 
     void abort() {
         world().rollback_approved = true;
+        is_aborted_ = true;
         call([&] { return roll_back(s(), "ann has aborted it", view()); });
     }
 
@@ -155,7 +154,7 @@ class SwitchModel::Run {
     SwitchState turn() && {
         if (state_.running) call([&] { return advance(s(), hook_running_, view()); });
         if (state_.running) s().started = s().step_since = at(0s).wall;
-        if (state_.running && s().awaits_automatic_promotion() && s().waits()) judge_last_row();
+        if (state_.running && s().awaits_promotion() && s().waits()) judge_last_row();
         return std::move(state_);
     }
 
@@ -168,16 +167,15 @@ class SwitchModel::Run {
 
     template<class F> void call(const F& function) {
         const std::string before = key_of(s());
-        const bool was_fenced = s().awaits_automatic_promotion(),
-                   could_be_undone = was_fenced && is_first_row();
+        const bool was_fenced = s().awaits_promotion(), could_be_undone = was_fenced && is_first_row();
         RunbookStep step;
         try {
             step = function();
         } catch (const Mistake& mistake) { return violate(to_string(mistake)); }
-        if (was_fenced && s().rollback && s().rollback->automatic &&
+        if (was_fenced && s().rollback() && !is_aborted_ && !s().no_loss() &&
             (!could_be_undone || now_.wall == at(0s).wall))
             violate("L17a: it turns back without its conditions");
-        if (could_be_undone && s().is_automatic() && s().promotion_begun)
+        if (could_be_undone && s().promotion_begun() && !s().no_loss() && !world().loss_accepted)
             violate("L17a: it promotes, although the first row applies");
         if (!step.changed && key_of(s()) != before) violate("a change is not stored");
         if (s().waits()) world().proved = false;
@@ -187,12 +185,12 @@ class SwitchModel::Run {
         const SwitchWorld& w = world();
         if (must_keep_writes() && w.source_fenced && w.source_reachable && !w.promoted && w.target_behind)
             violate("G1: it leaves the primary fenced, so that a failover loses writes");
-        if (was_fenced && w.source_fenced && !w.promoted && !s().rollback)
+        // A failover replaces a switchover or a rollback whose old datacenter is lost.
+        const bool is_replaced = !w.source_reachable && (s().no_loss() || s().rollback());
+        if (w.source_fenced && !w.promoted && !is_replaced)
             violate("G10: it ends, and leaves the primary stopped");
         state_.running.reset();
     }
-
-    bool holds_primary() { return s().awaits_automatic_promotion() || has_unended_fence(s()); }
 
     bool is_reversible() {
         return can_roll_back(s(), service()) && !s().fence.powered_off && world().source_reachable;
@@ -269,43 +267,43 @@ class SwitchModel::Run {
             return all;
         }
         if (step == GateStep::promote) add_primary_blockers(all);
-        const bool by_hand = s().step == SwitchStep::promote && !s().fence.begun();
+        const bool by_hand = s().step() == SwitchStep::promote && !s().fence.begun();
         const bool proves = s().by_positions() && !by_hand &&
-                            (s().cause != SwitchCause::requested_failover || s().fence.begun());
+                            (s().origin.cause != SwitchCause::requested_failover || s().fence.begun());
         if (w.target_behind && !proves) add(all, {data_at_risk, asks, "it is behind"});
         if (!w.target_runs) add(all, {target_unseen, waits, "it does not respond"});
-        if (!w.target_runs && holds_primary()) add(all, {not_ready, asks, "it is down"});
+        if (!w.target_runs && s().holds_primary()) add(all, {not_ready, asks, "it is down"});
         if (step == GateStep::catch_up && w.target_behind) add(all, {not_caught_up, waits, "it catches up"});
         world().proved |= step == GateStep::catch_up && !foremost(all);
         return all;
     }
 
-    RunbookView view() {
+    SwitchFacts view() {
         const SwitchWorld& w = world();
         const bool serves = w.source_runs && w.source_reachable;
         const auto danger = [this] {
-            return Danger{gate(!s().rollback ? GateStep::promote : GateStep::unfence)};
+            return Danger{gate(!s().rollback() ? GateStep::promote : GateStep::unfence)};
         };
         // Once the target is followed, it is the place of the service.
         const bool left_well = w.followed ? w.target_runs : serves;
         return {.service = service(),
+                .now = now_,
                 .gate = [this](GateStep step) { return gate(step); },
                 .danger = danger,
-                .cause_holds = s().requested() || !left_well,
-                .target_failed = !w.target_runs && !holds_primary(),
-                .role_arrived = w.followed,
+                .needs_lock = true,
+                .cause_holds = s().origin.requested() || !left_well,
+                .repeats_fence = s().fence.begun() && !s().fence.voided && !hook_running_ &&
+                                 s().step() == SwitchStep::fence,
                 .source_well = left_well,
                 .source_failed = !left_well,
                 .source_lost = !w.followed && !w.source_reachable,
-                .source_serves = left_well,
-                .still_there = serves && !w.followed,
-                .now = now_,
-                .repeats_fence =
-                    s().fence.begun() && !s().fence.voided && !hook_running_ && s().step == SwitchStep::fence,
-                .needs_lock = true,
+                .source_claims = serves && !w.followed,
                 .source_writes = serves,
+                .source_serves = left_well,
                 .reversible = is_reversible(),
-                .misses_writes = misses_writes()};
+                .misses_writes = misses_writes(),
+                .target_failed = !w.target_runs && !s().holds_primary(),
+                .role_arrived = w.followed};
     }
 
     const SwitchSetup& setup_;
@@ -313,6 +311,7 @@ class SwitchModel::Run {
     SwitchState state_;
     bool hook_running_ = state_.hook.has_value();
     bool found_primary_ = false; ///< the hook did, when it acted
+    bool is_aborted_ = false;
     Now now_ = at(0s);
 };
 
@@ -354,7 +353,7 @@ std::vector<SwitchMove> SwitchModel::moves(const SwitchState& from) const {
     change("the primary stops", Kind::repair, true, &SwitchWorld::source_runs, false);
     change("the primary starts", Kind::repair, !w.source_fenced, &SwitchWorld::source_runs, true);
     change("an operator undoes the fence, as the page says", Kind::other,
-           s.awaits_automatic_promotion() && s.waits(), &SwitchWorld::source_fenced, false);
+           s.awaits_promotion() && s.waits(), &SwitchWorld::source_fenced, false);
     change("east falls silent", Kind::other, true, &SwitchWorld::source_reachable, false);
     change("east responds", Kind::repair, true, &SwitchWorld::source_reachable, true);
     change("the target fails", Kind::other, true, &SwitchWorld::target_runs, false);

@@ -25,7 +25,7 @@ Switch read(const SwitchRecord& record) { return switch_of(record).value_or(Swit
 } // namespace
 
 TEST_CASE("a release reads a waiting switch, its fence and its waivers from the fields that it knows") {
-    Switch s{.step = SwitchStep::promote, .wait = Wait{Wait::Cause::lock, "no etcd"}, .service = "shop.test"};
+    Switch s{.phase = phase::Fenced{}, .wait = Wait{Wait::Cause::lock, "no etcd"}, .service = "shop.test"};
     s.fence = {.state = Fence::State::skipped, .failure = "exit status 1"};
     s.waivers = {{BlockerId::old_primary}, {BlockerId::unknown_site}, {BlockerId::unknown_site, "eu"}};
     const SwitchRecord r = record_of(s);
@@ -49,6 +49,6 @@ TEST_CASE("each state of the fence is read back") {
 TEST_CASE("a switch that does not wait keeps its `resume`") {
     SwitchRecord r = released();
     r.step = "await role";
-    CHECK(read(r).step == SwitchStep::await_role);
+    CHECK(read(r).step() == SwitchStep::await_role);
     CHECK(record_of(read(r)).resume == "promote");
 }

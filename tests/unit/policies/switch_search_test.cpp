@@ -1,5 +1,5 @@
-// Searches every state that a switch can reach (switch_model.hpp), with a restart in each, for G1, G3, and
-// waits without an exit.
+// Searches every state that a switch can reach (switch_model.hpp), with a restart in each, for G1, G3, G10,
+// and waits without an exit.
 #include "policies/mistake.hpp"
 #include "tests/unit/policies/switch_model.hpp"
 
@@ -85,7 +85,7 @@ class Search {
     std::string path_to(std::size_t n) const {
         if (n == 0) return "it starts";
         const SwitchState& state = nodes_[n].state;
-        const std::string step = state.running ? std::string(to_string(state.running->step)) : "ended";
+        const std::string step = state.running ? std::string(to_string(state.running->step())) : "ended";
         return path_to(nodes_[n].parent) + "; " + nodes_[n].event + " [" + step +
                (state.running && state.running->waits() ? ", waits]" : "]");
     }
@@ -108,18 +108,18 @@ void search(SwitchSetup setup) {
 
 } // namespace
 
-TEST_CASE("every state of a failover keeps G3, and has an exit") {
+TEST_CASE("every state of a failover keeps G3 and G10, and has an exit") {
     search({.cause = SwitchCause::primary_gone, .site_may_return = true});
     search({.cause = SwitchCause::primary_gone, .needs_approval = true});
     search({.cause = SwitchCause::requested_failover});
 }
 
-TEST_CASE("every state of a switchover keeps G1 and G3, and has an exit") {
+TEST_CASE("every state of a switchover keeps G1, G3 and G10, and has an exit") {
     search({.cause = SwitchCause::requested_move, .planned = true, .positions = true});
     search({.cause = SwitchCause::requested_move, .planned = true});
 }
 
-TEST_CASE("every state of a planned failover and of a failback keeps G1 and G3, and has an exit") {
+TEST_CASE("every state of a planned failover and of a failback keeps G1, G3 and G10, and has an exit") {
     search({.cause = SwitchCause::requested_failover, .planned = true, .positions = true});
     search({.cause = SwitchCause::requested_failback, .planned = true, .positions = true});
 }
