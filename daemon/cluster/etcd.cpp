@@ -20,9 +20,6 @@ constexpr std::size_t most_octets = std::size_t{32} << 20;
 /// A watch is renewed before a firewall forgets its silent connection.
 constexpr Duration watch_lasts = 4min;
 
-/// With two, a read that waits for a dead member does not delay the lock of a hook.
-constexpr std::size_t concurrent_calls = 2;
-
 bool wants_login(const client::Response& r) { return r.status == 400 || r.status == 401 || r.status == 403; }
 
 /// etcd's own text. Errors that arise before a request reaches the gateway are plain text, not JSON.

@@ -5,7 +5,7 @@
 #include "policies/timeouts.hpp"
 
 #include <algorithm>
-#include <charconv>
+#include <utility>
 
 namespace fairway::daemon {
 
@@ -14,13 +14,17 @@ using namespace policies;
 namespace {
 
 const std::string records = RunbookRight::key_prefix;
-/// Beside the records, so that one answer has both. No service has such a name.
-const std::string token_key = records + ".token";
+/// etcd takes 128 operations in a transaction.
+constexpr std::size_t most_lock_writes = 100;
 
-std::uint64_t number_in(const std::string& text) {
-    std::uint64_t n = 0;
-    std::from_chars(text.data(), text.data() + text.size(), n);
-    return n;
+SharedStore::Entry lock_at(const std::map<std::string, SharedStore::Entry>& locks, const std::string& key) {
+    const auto found = locks.find(key);
+    return found == locks.end() ? SharedStore::Entry{} : found->second;
+}
+
+SharedStore::Write release_of(RunbookRecord record, const SharedStore::Entry& entry) {
+    record.runs = false;
+    return {entry.key, shared_json(record), entry.changed};
 }
 
 /// The steady clock stops while a machine is suspended, and the wall clock does not. A wall clock that is set
@@ -62,124 +66,195 @@ const RunbookRight::Seen& RunbookRight::observe(const std::string& key, const Sh
     return seen;
 }
 
-bool RunbookRight::needs(const std::string& key) const {
-    const auto has_key = [&](const WishPtr& wish) { return std::ranges::count(wish->keys, key) > 0; };
-    return std::ranges::any_of(waiting_, has_key) || std::ranges::any_of(running_, has_key);
+/// A lock passes straight from one hook to the next. A hook that waits for another process keeps none, or two
+/// processes could wait for each other.
+std::set<std::string> RunbookRight::needed_keys() const {
+    std::set<std::string> keys;
+    for (const WishPtr& wish : running_) keys.insert(wish->keys.begin(), wish->keys.end());
+    for (const WishPtr& wish : waiting_)
+        if (!wish->contended && !wish->late) keys.insert(wish->keys.begin(), wish->keys.end());
+    return keys;
 }
 
 std::vector<HeldLock> RunbookRight::review(const std::map<std::string, SharedStore::Entry>& locks,
                                            const Model& model) {
-    constexpr std::size_t most_releases = 100; // etcd takes 128 operations in a transaction
     const Instant now = loop_.now().mono;
+    const std::set<std::string> needed = needed_keys();
     std::vector<HeldLock> held;
+    std::set<std::pair<std::string, std::uint64_t>> hooks; // Two processes may use one token.
     std::vector<SharedStore::Write> releases;
     for (const auto& [key, entry] : locks) {
-        if (key == token_key) continue;
         const Seen& seen = observe(key, entry);
-        if (!seen.record || !seen.record->runs || (seen.record->process == process_ && needs(key))) continue;
-        RunbookRecord record = *seen.record;
+        if (!seen.record || !seen.record->runs) continue;
+        const RunbookRecord& record = *seen.record;
+        if (record.process == process_) {
+            owes_release_ |= !needed.contains(key);
+            continue;
+        }
         const Duration left = may_run_for(record, process_, now - seen.since);
         if (left > Duration{}) {
-            if (std::ranges::none_of(held, [&](const HeldLock& h) { return h.holder.token == record.token; }))
-                held.push_back({record, now + left});
+            if (hooks.emplace(record.process, record.token).second) held.push_back({record, now + left});
             if (!ended_with_predecessor(record, {process_, stored_token_, now - started_}, model)) continue;
         }
-        record.runs = false;
-        if (releases.size() < most_releases) releases.push_back({key, shared_json(record), entry.changed});
+        if (releases.size() < most_lock_writes) releases.push_back(release_of(record, entry));
     }
     if (SharedStore* store = callbacks_.store(); store && !releases.empty())
         store->write(std::move(releases), [](const SharedStore::Answer&) {});
+    start_round();
     return held;
 }
 
-/// Of the question that is put now.
-unsigned RunbookRight::next_turn(const WishPtr& wish) {
-    wish->timer = loop_.after(answers_within, [this, weak = std::weak_ptr(wish)] {
-        const WishPtr mine = weak.lock();
-        ++mine->turn;
-        not_answered(mine, "no answer within " + to_string(answers_within));
-    });
-    return ++wish->turn;
-}
-
-/// The records come first: they may show that the switch has ended, or was overtaken.
 void RunbookRight::ask(const WishPtr& wish) {
-    if (!callbacks_.store()) return refuse(wish, "a reload has removed etcd from the configuration");
-    const unsigned turn = next_turn(wish);
-    callbacks_.refresh([this, wish, turn, alive = std::weak_ptr(alive_)](const std::string& problem) {
-        if (alive.lock() && turn == wish->turn)
-            problem.empty() ? read_locks(wish) : not_answered(wish, problem);
-    });
+    queued_.push_back(wish);
+    start_round();
 }
 
-void RunbookRight::read_locks(const WishPtr& wish) {
-    SharedStore* store = callbacks_.store();
-    if (!store) return refuse(wish, "a reload has removed etcd from the configuration");
-    store->read(records, 0,
-                [this, wish, turn = next_turn(wish),
-                 alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
-                    if (alive.lock() && turn == wish->turn) judge(wish, answer);
-                });
+/// Others need not wait then until the hook's limit is over. If this is lost, review() repeats it.
+void RunbookRight::release_unneeded() {
+    owes_release_ = true;
+    start_round();
 }
 
-void RunbookRight::judge(const WishPtr& wish, const SharedStore::Answer& answer) {
-    if (!answer.problem.empty()) return not_answered(wish, answer.problem);
-    const auto entry = [&](const std::string& key) {
-        const auto found = std::ranges::find(answer.entries, key, &SharedStore::Entry::key);
-        return found == answer.entries.end() ? SharedStore::Entry{} : *found;
+/// Wraps the callback of a request, so that it is dropped when its round has timed out.
+template<class F> auto RunbookRight::in_round(F on_answer) {
+    round_->timeout =
+        loop_.after(answers_within, [this] { fail_round("no answer within " + to_string(answers_within)); });
+    return [round = std::weak_ptr(round_), on_answer = std::move(on_answer)](const auto& answer) {
+        if (!round.expired()) on_answer(answer);
     };
+}
+
+/// The records come first: they may show that a switch has ended, or was overtaken.
+void RunbookRight::start_round() {
+    if (round_ || (queued_.empty() && !owes_release_)) return;
+    owes_release_ = false;
+    round_ = std::make_shared<Round>(Round{.undecided = std::exchange(queued_, {})});
+    if (round_->undecided.empty() || !callbacks_.store()) return read_locks();
+    callbacks_.refresh(in_round(
+        [this](const std::string& problem) { problem.empty() ? read_locks() : fail_round(problem); }));
+}
+
+void RunbookRight::read_locks() {
+    if (SharedStore* store = callbacks_.store())
+        return store->read(records, 0,
+                           in_round([this](const SharedStore::Answer& answer) { judge_all(answer); }));
+    for (const WishPtr& wish : round_->undecided)
+        refuse(wish, "a reload has removed etcd from the configuration");
+    end_round();
+}
+
+void RunbookRight::judge_all(const SharedStore::Answer& answer) {
+    if (!answer.problem.empty()) return fail_round(answer.problem);
+    Entries locks;
+    for (const SharedStore::Entry& entry : answer.entries) {
+        observe(entry.key, entry);
+        locks.emplace(entry.key, entry);
+    }
+    std::set<std::string> claimed; // etcd refuses a transaction that writes a key twice.
+    const auto is_claimed = [&](const std::string& key) { return claimed.contains(key); };
+    for (const WishPtr& wish : std::exchange(round_->undecided, {})) {
+        if (std::ranges::any_of(wish->keys, is_claimed)) queued_.push_back(wish);
+        else if (may_take(wish, locks)) {
+            claimed.insert(wish->keys.begin(), wish->keys.end());
+            round_->undecided.push_back(wish);
+        }
+    }
+    std::vector<Transaction> takes, releases;
+    add_takes(takes, round_->undecided, locks);
+    add_releases(releases, locks);
+    round_->transactions = takes.size() + releases.size();
+    if (round_->transactions == 0) return end_round();
+    for (Transaction& transaction : takes) commit(std::move(transaction));
+    for (Transaction& transaction : releases) commit(std::move(transaction));
+}
+
+/// If not, the hook waits for a later round or is handed back.
+bool RunbookRight::may_take(const WishPtr& wish, const Entries& locks) {
     const Instant now = loop_.now().mono;
-    hear_of(number_in(entry(token_key).value));
-    std::vector<SharedStore::Write> writes;
     Duration wait{};
     for (const std::string& key : wish->keys) {
-        const SharedStore::Entry there = entry(key);
+        const SharedStore::Entry there = lock_at(locks, key);
         const Seen& seen = observe(key, there);
         const auto& record = seen.record;
         wait = std::max(wait, may_run_for(record, process_, now - seen.since));
         const std::uint64_t foreign = record && record->process != process_ ? there.changed : 0;
         wish->contended |= wish->found.try_emplace(key, foreign).first->second != foreign && foreign != 0;
-        writes.push_back({key, "", there.changed});
     }
     wish->contended |= wait > Duration{};
-    if (!callbacks_.wanted(wish->request)) return hand_back(wish);
-    if (wait > Duration{}) return again(wish, std::min<Duration>(wait, 1s));
+    const bool wanted = callbacks_.wanted(wish->request);
+    if (wanted && wait > Duration{}) again(wish, std::min<Duration>(wait, 1s));
     // A store that refuses writes is tried until it takes one, or the engine would ask again for ever.
-    if (wish->contended || (is_late(*wish) && !wish->not_written)) return hand_back(wish);
-    writes.push_back({token_key, "", entry(token_key).changed});
-    take(wish, std::move(writes));
+    else if (!wanted || wish->contended || (is_late(*wish) && !wish->not_written)) hand_back(wish);
+    else return true;
+    return false;
 }
 
-/// `writes` has the locks, and last the token, each with its revision.
-void RunbookRight::take(const WishPtr& wish, std::vector<SharedStore::Write> writes) {
-    const std::uint64_t token = token_ + 1;
-    const std::string mine = shared_json(RunbookRecord{.node = callbacks_.node(),
-                                                       .process = process_,
-                                                       .switch_id = wish->request.switch_id,
-                                                       .step = std::string(step_name(wish->request.step)),
-                                                       .token = token,
-                                                       .limit = wish->hook.timeout,
-                                                       .runs = true,
-                                                       .service = wish->request.service});
-    for (SharedStore::Write& w : writes) w.value = w.key == token_key ? std::to_string(token) : mine;
-    wish->asked = loop_.now();
-    callbacks_.store()->write(std::move(writes),
-                              [this, wish, token, turn = next_turn(wish),
-                               alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
-                                  if (!alive.lock() || turn != wish->turn) return;
-                                  if (!answer.problem.empty()) {
-                                      wish->not_written = true;
-                                      if (callbacks_.not_written) callbacks_.not_written(answer.problem);
-                                      return not_answered(wish, answer.problem);
-                                  }
-                                  if (!answer.written) return again(wish, 50ms); // another one was faster
-                                  hear_of(token);
-                                  wish->token = token;
-                                  if (elapsed(wish->asked, loop_.now()) > policies::lock_valid_for)
-                                      return again(wish, 50ms);
-                                  if (wish->not_written && is_late(*wish)) return hand_back(wish);
-                                  begin(wish);
-                              });
+/// All locks of one hook are in one transaction. Its token is above those of their records, which
+/// judge_all() has observed, and the transaction fails if one of them has changed since.
+void RunbookRight::add_takes(std::vector<Transaction>& all, const Wishes& wishes, const Entries& locks) {
+    std::uint64_t token = token_;
+    for (const WishPtr& wish : wishes) {
+        if (all.empty() || all.back().writes.size() + wish->keys.size() > most_lock_writes)
+            all.emplace_back();
+        const std::string mine = shared_json(RunbookRecord{.node = callbacks_.node(),
+                                                           .process = process_,
+                                                           .switch_id = wish->request.switch_id,
+                                                           .step = std::string(step_name(wish->request.step)),
+                                                           .token = ++token,
+                                                           .limit = wish->hook.timeout,
+                                                           .runs = true,
+                                                           .service = wish->request.service});
+        for (const std::string& key : wish->keys)
+            all.back().writes.push_back({key, mine, lock_at(locks, key).changed});
+        all.back().tokens.emplace_back(wish, token);
+    }
+}
+
+void RunbookRight::add_releases(std::vector<Transaction>& all, const Entries& locks) {
+    owes_release_ = false;
+    const std::set<std::string> needed = needed_keys();
+    for (const auto& [key, entry] : locks) {
+        const auto& record = seen_.at(key).record;
+        if (!record || !record->runs || record->process != process_ || needed.contains(key)) continue;
+        if (all.empty() || all.back().writes.size() == most_lock_writes) all.emplace_back();
+        all.back().writes.push_back(release_of(*record, entry));
+    }
+}
+
+void RunbookRight::commit(Transaction transaction) {
+    auto on_answer = [this, tokens = std::move(transaction.tokens),
+                      asked = loop_.now()](const SharedStore::Answer& answer) {
+        if (!tokens.empty() && !answer.problem.empty() && callbacks_.not_written)
+            callbacks_.not_written(answer.problem);
+        if (!tokens.empty() && answer.written) hear_of(tokens.back().second);
+        for (const auto& [wish, token] : tokens) taken(wish, token, asked, answer);
+        if (--round_->transactions == 0) end_round();
+    };
+    callbacks_.store()->write(std::move(transaction.writes), in_round(std::move(on_answer)));
+}
+
+void RunbookRight::taken(const WishPtr& wish, std::uint64_t token, Now asked,
+                         const SharedStore::Answer& answer) {
+    std::erase(round_->undecided, wish);
+    if (!answer.problem.empty()) {
+        wish->not_written = true;
+        return not_answered(wish, answer.problem);
+    }
+    // Another node was faster, or this one has stood still.
+    if (!answer.written || elapsed(asked, loop_.now()) > policies::lock_valid_for) return again(wish, 50ms);
+    if (wish->not_written && is_late(*wish)) return hand_back(wish);
+    wish->token = token;
+    begin(wish);
+}
+
+void RunbookRight::fail_round(const std::string& why) {
+    for (const WishPtr& wish : round_->undecided) not_answered(wish, why);
+    end_round();
+}
+
+void RunbookRight::end_round() {
+    round_.reset();
+    start_round();
 }
 
 void RunbookRight::begin(const WishPtr& wish) {
@@ -192,27 +267,9 @@ void RunbookRight::begin(const WishPtr& wish) {
                 [this, wish, alive = std::weak_ptr(alive_)](HookResult result) {
                     if (alive.lock()) {
                         running_.erase(wish);
-                        give_back(*wish);
+                        if (!wish->request.alone) release_unneeded();
                     }
                     wish->done(std::move(result));
-                });
-}
-
-/// Others need not wait then until the hook's limit is over. If this is lost, review() repeats it.
-void RunbookRight::give_back(const Wish& wish) {
-    SharedStore* store = callbacks_.store();
-    if (wish.token == 0 || wish.request.alone || !store) return;
-    store->read(records, 0,
-                [this, token = wish.token, alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
-                    SharedStore* there = alive.lock() ? callbacks_.store() : nullptr;
-                    std::vector<SharedStore::Write> writes;
-                    for (const SharedStore::Entry& e : answer.entries) {
-                        auto stands = there ? runbook_record(e.value) : std::nullopt;
-                        if (!stands || stands->process != process_ || stands->token != token) continue;
-                        stands->runs = false;
-                        writes.push_back({e.key, shared_json(*stands), e.changed});
-                    }
-                    if (!writes.empty()) there->write(std::move(writes), [](const SharedStore::Answer&) {});
                 });
 }
 
@@ -231,8 +288,8 @@ bool RunbookRight::is_late(const Wish& wish) const {
 
 /// The pause lets a node that has stood still notice that it has lost the others.
 void RunbookRight::hand_back(const WishPtr& wish) {
-    give_back(*wish);
     wish->late = true;
+    release_unneeded();
     wish->timer = loop_.after(
         250ms, [this, weak = std::weak_ptr(wish)] { refuse(weak.lock(), "the lock was acquired too late"); });
 }

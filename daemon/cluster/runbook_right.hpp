@@ -1,8 +1,11 @@
 // Hooks that run on one name server at a time, whichever begins them (L28): runs them with another runner
 // once the shared store has said that nobody else is at work on the same database.
 //
-// Each hook gets a token that is higher than that of every hook before it, so that what a slow one does late
-// can be refused. Without a shared store hooks run at once. Belongs to the control loop.
+// Each hook gets a token that is higher than that of every hook of its database before it, so that what a
+// slow one does late can be refused. Without a shared store hooks run at once. Belongs to the control loop.
+//
+// Databases share no key. The store is asked in rounds, each for all hooks that are waiting, so the number of
+// requests hardly grows with the number of databases.
 #pragma once
 
 #include "daemon/cluster/shared_store.hpp"
@@ -14,6 +17,8 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 namespace fairway::daemon {
 
@@ -26,8 +31,9 @@ class RunbookRight : public HookRunner {
     /// A store that a reload has replaced answers nobody.
     static constexpr Duration answers_within = 8s;
 
-    /// A restored store may have forgotten tokens that only a lost node knew, so that many are skipped.
-    static constexpr std::uint64_t tokens_lost = 100;
+    /// A restored store may have forgotten tokens that only a lost node knew, so that many are skipped: 100
+    /// hooks for each of 200 databases.
+    static constexpr std::uint64_t tokens_lost = 20'000;
 
     struct Callbacks {
         std::function<SharedStore*()> store; ///< null: this node is alone, or its cluster has none
@@ -74,9 +80,7 @@ class RunbookRight : public HookRunner {
         bool contended = false;  ///< another process has had one of the locks meanwhile
         std::uint64_t token = 0; ///< of the right that was given, whatever others get meanwhile
         Instant begun{};
-        Now asked{};
         bool late = false, not_written = false;
-        unsigned turn = 0; ///< an answer to an earlier question comes too late
         Loop::HandlePtr timer;
     };
     using WishPtr = std::shared_ptr<Wish>;
@@ -86,16 +90,35 @@ class RunbookRight : public HookRunner {
         std::string value{}; ///< a restored store repeats revisions
         std::optional<policies::RunbookRecord> record{};
     };
+    using Wishes = std::vector<WishPtr>;
+    using Entries = std::map<std::string, SharedStore::Entry>;
+    /// A round reads the records and then the locks, and writes the locks that it takes or releases.
+    struct Round {
+        Wishes undecided;
+        std::size_t transactions = 0; ///< that have not been answered
+        Loop::HandlePtr timeout{};
+    };
+    struct Transaction {
+        std::vector<SharedStore::Write> writes;
+        std::vector<std::pair<WishPtr, std::uint64_t>> tokens; ///< of the hooks whose locks it takes
+    };
 
     const Seen& observe(const std::string& key, const SharedStore::Entry& entry);
-    bool needs(const std::string& key) const;
+    std::set<std::string> needed_keys() const;
     void ask(const WishPtr& wish);
-    void read_locks(const WishPtr& wish);
-    void judge(const WishPtr& wish, const SharedStore::Answer& answer);
-    void take(const WishPtr& wish, std::vector<SharedStore::Write> writes);
+    void release_unneeded();
+    void start_round();
+    template<class F> auto in_round(F on_answer);
+    void read_locks();
+    void judge_all(const SharedStore::Answer& answer);
+    bool may_take(const WishPtr& wish, const Entries& locks);
+    void add_takes(std::vector<Transaction>& all, const Wishes& wishes, const Entries& locks);
+    void add_releases(std::vector<Transaction>& all, const Entries& locks);
+    void commit(Transaction transaction);
+    void taken(const WishPtr& wish, std::uint64_t token, Now asked, const SharedStore::Answer& answer);
+    void fail_round(const std::string& why);
+    void end_round();
     void begin(const WishPtr& wish);
-    void give_back(const Wish& wish);
-    unsigned next_turn(const WishPtr& wish);
     void again(const WishPtr& wish, Duration after);
     void not_answered(const WishPtr& wish, const std::string& why);
     bool is_late(const Wish& wish) const;
@@ -112,6 +135,9 @@ class RunbookRight : public HookRunner {
     std::set<WishPtr> waiting_;        ///< for the right to begin
     std::set<WishPtr> running_;        ///< their hooks have begun
     std::map<std::string, Seen> seen_; ///< by key
+    Wishes queued_;                    ///< those of `waiting_` that the next round serves
+    bool owes_release_ = false;        ///< this process may hold a lock that no hook needs
+    std::shared_ptr<Round> round_;     ///< null: none is under way
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -19,6 +19,8 @@ class SharedStore {
   public:
     /// One member of the store is asked for so long, and then the next.
     static constexpr Duration patience = 2s;
+    /// Further calls queue. With two, a read that waits for a dead member does not delay the lock of a hook.
+    static constexpr std::size_t concurrent_calls = 2;
 
     struct Entry {
         std::string key, value;

@@ -88,6 +88,9 @@ def _(world: World) -> None:
     wait_until("both nodes answer east", lambda: all(node.addresses(LATCHED) == [EAST] for node in world.nodes), 20)
     token = int((world.home / "token.given").read_text())
     check(token > STORED["last token"], f"the token is {token}")
+    # A node of the previous release takes its next token from the lock, because `.token` stays behind.
+    entry, = etcd("range", key=f"/fairway/compat/1/runbook/{LATCHED}")["kvs"]
+    check(json.loads(base64.b64decode(entry["value"]))["token"] >= token, "the lock has the token")
 
 
 if "commands" in RECORDED:  # only the last release has its interfaces
