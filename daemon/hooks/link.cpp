@@ -122,14 +122,29 @@ void HookLink::run(const Hook& hook, const Service& service, const policies::Hoo
     policies::HookResult result{service.name.to_string(), request.switch_id, request.step, false, {}};
     auto limit = loop_.after(hook.timeout + slack, [this] { lost("the hook helper does not answer"); });
     running_.emplace(j.number, Running{std::move(result), std::move(done), std::move(limit)});
-    const std::string message = j.pack();
-    std::string why;
-    if (!helper_.link) why = start_another();
-    if (why.empty() &&
-        send(helper_.link.fd(), message.data(), message.size(), MSG_NOSIGNAL | MSG_DONTWAIT) > 0)
-        return;
-    if (why.empty()) why = std::string("cannot reach the hook helper: ") + std::strerror(errno);
-    loop_.post([this, n = j.number, why] { finish({n, false, why}); }); // never answered from within run()
+    if (const std::string why = helper_.link ? "" : start_another(); !why.empty())
+        return fail_to_start(j.number, why);
+    unsent_.push_back(std::move(j));
+    send_jobs();
+}
+
+void HookLink::send_jobs() {
+    for (; !unsent_.empty(); unsent_.pop_front()) {
+        const std::string message = unsent_.front().pack();
+        if (send(helper_.link.fd(), message.data(), message.size(), MSG_NOSIGNAL | MSG_DONTWAIT) > 0)
+            continue;
+        if (errno == EAGAIN) {
+            resend_ = loop_.after(10ms, [this] { send_jobs(); });
+            return;
+        }
+        fail_to_start(unsent_.front().number,
+                      std::string("cannot reach the hook helper: ") + std::strerror(errno));
+    }
+}
+
+/// A hook is never answered from within run().
+void HookLink::fail_to_start(std::uint64_t number, const std::string& why) {
+    loop_.post([this, number, why] { finish({number, false, why}); });
 }
 
 void HookLink::receive() {
@@ -165,6 +180,7 @@ void HookLink::finish(HookEnd end, bool lost) {
 /// The kernel ends each hook with the helper; what the hooks had started is ended here, while its group's
 /// number is nobody else's.
 void HookLink::lost(const std::string& why) {
+    unsent_.clear();
     watch_.reset();
     helper_.link.reset();
     if (helper_.pid > 0) {

@@ -9,6 +9,7 @@
 #include "daemon/hooks/runner.hpp"
 #include "probes/async/loop.hpp"
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <string>
@@ -46,6 +47,8 @@ class HookLink : public HookRunner {
         pid_t group = 0; ///< of its processes, once it has begun
     };
     void listen();
+    void send_jobs();
+    void fail_to_start(std::uint64_t number, const std::string& why);
     void receive();
     void finish(HookEnd end, bool lost = false);
     void lost(const std::string& why);
@@ -58,7 +61,8 @@ class HookLink : public HookRunner {
     const Tell tell_;
     Progress progress_;
     Instant started_;
-    Loop::HandlePtr watch_, retry_;
+    Loop::HandlePtr watch_, retry_, resend_;
+    std::deque<HookJob> unsent_; ///< The socket has room for fewer jobs than a lost datacenter may start.
     std::map<std::uint64_t, Running> running_;
     std::uint64_t last_ = 0;
 };

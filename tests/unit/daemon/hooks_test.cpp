@@ -88,6 +88,22 @@ TEST_CASE("a hook is told what it is for, on stdin and in its environment, witho
                           R"("to":"west","reason":"gone","lag_ms":120.0})");
 }
 
+TEST_CASE("the hooks of many databases start at once, although the helper is slow to read them") {
+    constexpr int count = 400; // The socket holds fewer.
+    Hooks h;
+    int ended = 0, succeeded = 0;
+    kill(h.helper_pid, SIGSTOP);
+    for (int n = 0; n < count; ++n)
+        h.link.run({.exec = {"/bin/true"}, .timeout = 60s}, h.service, h.request(),
+                   [&](const policies::HookResult& r) {
+                       succeeded += r.ok;
+                       if (++ended == count) h.loop.stop();
+                   });
+    kill(h.helper_pid, SIGCONT);
+    h.loop.run();
+    CHECK(succeeded == count);
+}
+
 TEST_CASE("a hook that fails says how and why") {
     Hooks h;
     const auto r = h.run(h.hook("echo could not connect >&2; exit 1"));
