@@ -39,11 +39,21 @@ bool PrimaryTrack::note_received(std::uint64_t position) {
     return std::exchange(received_, std::max(received_, position)) < position;
 }
 
-bool PrimaryTrack::was_ahead_of(const PrimaryTrack& other, Duration slack) const {
-    if (other.samples_.empty() || epoch_ != other.epoch_) return false;
-    const Sample& theirs = other.samples_.back();
-    const auto later = std::ranges::upper_bound(samples_, theirs.at - slack, {}, &Sample::at);
-    return later != samples_.begin() && std::prev(later)->position > theirs.position;
+std::optional<std::uint64_t> PrimaryTrack::position_at(Instant when) const {
+    const auto later = std::ranges::upper_bound(samples_, when, {}, &Sample::at);
+    return later == samples_.begin() ? std::nullopt : std::optional(std::prev(later)->position);
+}
+
+PositionMatch PrimaryTrack::compare(Duration timeout, const PrimaryTrack& other, Duration its_timeout) const {
+    // A primary that continues to write passes one that has stopped, which proves nothing.
+    constexpr Duration sampled_together = 10s;
+    if (samples_.empty() || other.samples_.empty() || epoch_ != other.epoch_) return PositionMatch::unknown;
+    const Sample &ours = samples_.back(), &theirs = other.samples_.back();
+    const auto ours_before = position_at(theirs.at - its_timeout);
+    const auto theirs_before = other.position_at(ours.at - timeout);
+    if (ours_before > theirs.position || theirs_before > ours.position) return PositionMatch::contradictory;
+    const bool together = std::chrono::abs(ours.at - theirs.at) <= sampled_together;
+    return ours_before && theirs_before && together ? PositionMatch::consistent : PositionMatch::unknown;
 }
 
 std::optional<std::uint64_t> PrimaryTrack::minute_before(std::optional<std::uint64_t> epoch) const {

@@ -57,6 +57,9 @@ class LagMemory {
     std::vector<Entry> lags_; ///< most members have none: an empty deque takes 600 octets
 };
 
+/// What the samples of two primaries show about their being one server. A later value outweighs an earlier.
+enum class PositionMatch { unknown, consistent, contradictory };
+
 /// Samples of one primary's write position.
 class PrimaryTrack {
   public:
@@ -70,8 +73,9 @@ class PrimaryTrack {
     /// Notes what a standby has received. Returns whether no standby had as much before.
     bool note_received(std::uint64_t position);
 
-    /// Whether this primary was further than the other one is by a sample that is at least `slack` later.
-    bool was_ahead_of(const PrimaryTrack& other, Duration slack) const;
+    /// The positions contradict each other if one primary was further than the other one is by a later
+    /// sample. A sample may be as old as the timeout of its probe.
+    PositionMatch compare(Duration timeout, const PrimaryTrack& other, Duration its_timeout) const;
 
     std::optional<std::uint64_t> epoch() const { return epoch_; }
     const std::string& log() const { return log_; }
@@ -94,6 +98,9 @@ class PrimaryTrack {
     std::optional<Lag> behind(std::uint64_t received) const;
 
   private:
+    /// The position of the last sample that is not later than `when`.
+    std::optional<std::uint64_t> position_at(Instant when) const;
+
     struct Sample {
         Instant at;
         std::uint64_t position;

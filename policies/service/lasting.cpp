@@ -312,6 +312,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("moves", s.latch.moves);
     a("provisional", s.latch.provisional);
     a("followed", s.followed);
+    a("clones", s.clones);
     a("term", s.reign.term);
     a("primary_losses", s.site.losses, [&](auto losses) {
         s.site = {.endpoint = s.followed ? s.followed->endpoint : EndpointIndex{},

@@ -106,6 +106,8 @@ struct ServiceState {
     Latch latch;
     /// apply() writes it, or follow_precedent() and follow_accepted() adopt one.
     std::optional<Followed> followed;
+    /// note_clones() keeps one server of each other database with the followed system identifier, sorted.
+    std::vector<std::string> clones;
     Reign reign;
     ClaimState claims;
     PrimaryAbsence absence;

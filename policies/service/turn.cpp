@@ -3,6 +3,7 @@
 #include "policies/service/answer/last_resorts.hpp"
 #include "policies/service/answer/load.hpp"
 #include "policies/service/database/claims.hpp"
+#include "policies/service/database/clones.hpp"
 #include "policies/service/database/cold.hpp"
 #include "policies/service/database/pair.hpp"
 #include "policies/service/database/roles.hpp"
@@ -114,6 +115,7 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     pull_brake(t);
     use_own_last_resorts(t);
     follow_primary(t);
+    note_clones(t);
     watch_start(t);
     drop_void_switch(t);
     review_pair(t);

@@ -1,5 +1,6 @@
 #include "policies/service/database/database.hpp"
 
+#include "policies/service/database/clones.hpp"
 #include "policies/service/database/lock.hpp"
 
 #include <algorithm>
@@ -9,26 +10,20 @@ namespace fairway::policies {
 
 namespace {
 
-/// In some datacenter one primary was further than the other one was later, so they are copies of a database.
-bool are_clones(const ServiceContext& c, const ServiceContext& its, const std::string& system) {
-    const auto track_of = [&](const MemberState& m) {
-        const auto found = c.tracks->find({system, track_name(m.spec)});
-        return found == c.tracks->end() ? nullptr : &found->second;
-    };
-    bool differ = false;
-    for (EndpointIndex e = 0; c.tracks && e < c.bound.size(); ++e) {
-        const auto there = its.service.endpoint_in(c.service.endpoints[e].datacenter);
-        if (!there) continue;
-        c.each_stateful(e, [&](const MemberState& ours) {
-            its.each_stateful(*there, [&](const MemberState& theirs) {
-                const PrimaryTrack *a = track_of(ours), *b = track_of(theirs);
-                differ |= a && b &&
-                          (a->was_ahead_of(*b, theirs.spec.check->timing.timeout) ||
-                           b->was_ahead_of(*a, ours.spec.check->timing.timeout));
-            });
-        });
-    }
-    return differ;
+/// Whether the configuration gives two services one database. It is unset if that does not decide.
+std::optional<bool> configured_alike(const ServiceState& s, const ServiceContext& c,
+                                     const ServiceState& other) {
+    const auto& theirs = c.binding->databases[other.index];
+    const auto probed_by_both = [&](std::uint32_t own) { return std::ranges::binary_search(theirs, own); };
+    if (std::ranges::any_of(c.binding->databases[s.index], probed_by_both)) return true;
+    const std::string& its_name = c.model.services[other.index].database;
+    if (c.service.database.empty() || its_name.empty()) return std::nullopt;
+    return c.service.database == its_name;
+}
+
+bool follow_one_system(const ServiceState& s, const ServiceState& other) {
+    return s.followed && other.followed && !s.followed->system.empty() &&
+           s.followed->system == other.followed->system;
 }
 
 /// Those of one list of the database that share it with this service.
@@ -93,8 +88,12 @@ void Databases::regroup(const Model& model, const Binding& binding) {
     first_of_system_.clear();
     std::map<std::uint32_t, ServiceIndex> first_of_target;
     std::map<std::string_view, ServiceIndex> first_of_name;
+    std::set<std::pair<std::vector<std::uint32_t>, std::string_view>> represented;
     for (ServiceIndex s = 0; s < model.services.size(); ++s) {
         all_[s].services.insert(s);
+        if (model.services[s].follows_primary() &&
+            represented.emplace(binding.databases[s], model.services[s].database).second)
+            all_[s].representatives.insert(s);
         if (const auto& after = model.services[s].failover_after) all_[s].delays.emplace(*after, s);
         for (const std::uint32_t target : binding.databases[s])
             merge(first_of_target.try_emplace(target, s).first->second, s);
@@ -110,6 +109,7 @@ void Databases::merge(ServiceIndex a, ServiceIndex b) {
     for (const ServiceIndex s : smaller.services) number_[s] = number_[a];
     larger.services.merge(smaller.services);
     larger.initiators.merge(smaller.initiators);
+    larger.representatives.merge(smaller.representatives);
     larger.delays.merge(smaller.delays);
 }
 
@@ -128,14 +128,13 @@ const Database* Databases::of_system(const std::string& system) const {
 
 bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other) {
     if (!c.binding || other.index == s.index) return false;
-    const auto& theirs = c.binding->databases[other.index];
-    const auto probed_by_both = [&](std::uint32_t own) { return std::ranges::binary_search(theirs, own); };
-    if (std::ranges::any_of(c.binding->databases[s.index], probed_by_both)) return true;
-    const std::string& its_name = c.model.services[other.index].database;
-    if (!c.service.database.empty() && !its_name.empty()) return c.service.database == its_name;
-    return s.followed && other.followed && !s.followed->system.empty() &&
-           s.followed->system == other.followed->system &&
-           !are_clones(c, context_of(c, other.index), s.followed->system);
+    if (const auto alike = configured_alike(s, c, other)) return *alike;
+    return follow_one_system(s, other) && !are_clones(s, c, other);
+}
+
+bool may_be_clones(const ServiceState& s, const ServiceContext& c, const ServiceState& other) {
+    return c.binding && other.index != s.index && follow_one_system(s, other) &&
+           !configured_alike(s, c, other).has_value();
 }
 
 std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c) {

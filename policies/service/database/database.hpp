@@ -22,6 +22,8 @@ struct DetachedHook {
 struct Database {
     std::set<ServiceIndex> services;
     std::set<ServiceIndex> initiators; ///< These have an operation on some node, or the result of one.
+    /// Of the services that follow a primary with the same targets and `database`, this has the first.
+    std::set<ServiceIndex> representatives;
     /// The services with `failover.after`, the longest first.
     std::set<std::pair<Duration, ServiceIndex>, std::greater<>> delays;
 };
@@ -65,6 +67,8 @@ template<class T> struct Operation {
 /// Whether they probe the same target, have the same `database`, or follow the same system without being
 /// known for clones. A service does not share with itself.
 bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other);
+/// Whether they follow the same system, and only the positions of their primaries can tell them apart.
+bool may_be_clones(const ServiceState& s, const ServiceContext& c, const ServiceState& other);
 /// The other services of the database, in the order of the configuration.
 std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c);
 /// This service, and then the others of its database that have an operation or the result of one.

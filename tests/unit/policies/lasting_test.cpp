@@ -136,6 +136,7 @@ TEST_CASE("every field that lasts is stored and read back") {
     s.pair.doubts_standby = s.pair.doubts_break = s.history.unproven = true;
     s.history.failed_over = at(1s).mono;
     s.history.turned_back = "west is unhealthy", s.history.target_unhealthy = true;
+    s.clones = {"10.1.0.2:5432"};
     std::string unset; // The two fields of a pair exclude each other.
     SUBCASE("unbroken") { s.pair.basis = PairStanding::Basis::unbroken, unset = "pair_sole"; }
     SUBCASE("sole") { s.pair.basis = PairStanding::Basis::sole, unset = "pair_unbroken"; }
