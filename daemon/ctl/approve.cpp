@@ -1,4 +1,5 @@
 // approve: let a switch that waits for a person go on.
+#include "daemon/ctl/approve_datacenter.hpp"
 #include "daemon/ctl/names.hpp"
 
 namespace fairway::ctl {
@@ -47,7 +48,9 @@ int approve_of_service(Context& c) {
 
 int run_approve(Context& c) {
     if (c.flag("dry-run")) ignore_arguments(c, {"wait"}, "with --dry-run");
+    if (!c.text("datacenter").empty()) return approve_datacenter(c);
     const std::string id = c.text("id");
+    if (id.empty()) return complain(c, "A switch ID or --datacenter is required.");
     if (id.find(':') == id.npos) return approve_of_service(c);
     const bool asks = !c.flag("dry-run") && !c.flag("yes") && !c.json && c.terminal.converses() &&
                       c.terminal.shows_output(); // a script keeps the output, and nobody would see the question
@@ -62,10 +65,14 @@ Command approve() {
         "approve",
         "Approve a pending failover or switchover. On a terminal, show the possible data loss and ask first.",
         {{positional, "id",
-          "The switch ID from fairwayctl status. On a terminal, the service name is enough.", true},
+          "The switch ID from fairwayctl status. On a terminal, the service name is enough."},
+         selector({option, "datacenter",
+                   "In place of the ID: approve all pending failovers from this datacenter, after listing the "
+                   "possible data loss of each. Refused with the options that accept a further risk."}),
          {flag, "dry-run", "Show the possible data loss and the steps, without approving."},
          {flag, "yes",
-          "Do not ask for confirmation. Requires the ID. Implied if the output is not a terminal."},
+          "Do not ask for confirmation. Requires the ID or --datacenter. With the ID, it is implied if the "
+          "output is not a terminal."},
          {flag, "wait", "Wait for the switch to end. The exit status is 0 only if it succeeded."},
          {flag, "accept-two-primaries",
           "Skip a failed fence and accept the risk of split brain. Writes to the old primary are lost unless "

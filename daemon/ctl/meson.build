@@ -4,7 +4,7 @@ ctl_lib = static_library('ctl', 'answers.cpp', 'client.cpp', 'delegation.cpp', '
 ctl_dep = declare_dependency(link_with: ctl_lib, dependencies: [json_dep, config_dep])
 
 fairwayctl = executable('fairwayctl',
-  'approve.cpp',
+  'approve.cpp', 'approve_datacenter.cpp',
   'check_config.cpp',
   'check_delegation.cpp', 'dns_client.cpp',
   'cluster.cpp', 'commands.cpp', 'daemon_user.cpp',

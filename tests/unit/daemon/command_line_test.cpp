@@ -77,7 +77,7 @@ TEST_CASE("fairwayctl: what is unknown is named, with the nearest that is known"
              Typed{"drain --reson x",
                    "fairwayctl: There is no option `--reson` (did you mean `--reason`?).\n"},
              Typed{"", "fairwayctl: A command is needed.\n"},
-             Typed{"approve", "fairwayctl: id is required.\n"},
+             Typed{"approve", "fairwayctl: A switch ID or --datacenter is required.\n"},
          }) {
         CAPTURE(arguments);
         const Ran r = ctl(arguments);
