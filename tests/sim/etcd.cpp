@@ -31,6 +31,14 @@ void SimSharedStore::check_members(std::function<void(Failing)> done) {
                          [done = std::move(done), failing] { done(failing); });
 }
 
+Duration SimSharedStore::queue_for(Duration lasts) {
+    if (etcd_.round_trip == Duration{}) return {};
+    Moment& free_at = *std::ranges::min_element(busy_until_);
+    const Duration wait = std::max<Duration>(free_at - loop_.world_now(), {});
+    free_at = loop_.world_now() + wait + lasts;
+    return wait;
+}
+
 void SimSharedStore::call(std::function<void(Answer&)> act, Done done) {
     const std::uint64_t number = ++last_;
     const auto end = [this, number, done = std::move(done)](const Answer& answer) {
@@ -47,8 +55,9 @@ void SimSharedStore::call(std::function<void(Answer&)> act, Done done) {
         calls_[number] = loop_.after(patience, [end] { end({.problem = "etcdserver: leader changed"}); });
         return;
     }
-    const Duration way = etcd_.random_.between(1ms, 15ms);
-    calls_[number] = loop_.after(way, [this, number, act = std::move(act), end, way] {
+    const Duration way = etcd_.random_.between(1ms, 15ms) + etcd_.round_trip;
+    const Duration arrives = queue_for(2 * way) + way;
+    calls_[number] = loop_.after(arrives, [this, number, act = std::move(act), end, way] {
         const auto spent = std::move(calls_.at(number));
         Answer answer{.revision = etcd_.now_.revision, .history = std::to_string(etcd_.history_)};
         act(answer);
@@ -72,6 +81,12 @@ void SimSharedStore::write(std::vector<Write> all, Done done) {
         [this, all = std::move(all)](Answer& answer) {
             if (etcd_.full) {
                 answer.problem = "etcdserver: mvcc: database space exceeded";
+                return;
+            }
+            std::set<std::string> keys;
+            for (const Write& w : all) keys.insert(w.key);
+            if (all.size() > 128 || keys.size() < all.size()) {
+                answer.problem = "etcdserver: too many operations or a duplicate key in txn request";
                 return;
             }
             auto& [entries, revision] = etcd_.now_;

@@ -8,6 +8,7 @@
 #include "tests/sim/random.hpp"
 #include "tests/sim/world.hpp"
 
+#include <array>
 #include <map>
 #include <set>
 #include <string>
@@ -29,6 +30,9 @@ class SimEtcd {
         std::uint64_t revision = 0;
     };
     bool stopped = false, full = false;
+    /// Between its members. If it is set, each call needs two of them, from a follower to the leader and from
+    /// there to a majority, and a node's calls queue as they do in the daemon.
+    Duration round_trip{};
     std::set<std::string> crashed; ///< the sites whose member does not run
     /// It has no leader until then: no call is answered, and a write may be carried out all the same.
     Moment elects_until{};
@@ -67,6 +71,8 @@ class SimSharedStore : public daemon::SharedStore {
   private:
     /// `act` is carried out on the way, if anybody is there.
     void call(std::function<void(Answer&)> act, Done done);
+    /// Takes a connection for a call that lasts so long, and returns the wait for it.
+    Duration queue_for(Duration lasts);
     SimEtcd& etcd_;
     SimLoop& loop_;
     const std::string site_;
@@ -74,6 +80,7 @@ class SimSharedStore : public daemon::SharedStore {
     Loop::HandlePtr check_;
     std::map<std::uint64_t, Loop::HandlePtr> calls_;
     std::uint64_t last_ = 0;
+    std::array<Moment, concurrent_calls> busy_until_{};
 };
 
 } // namespace fairway::sim

@@ -3,7 +3,7 @@ sim_lib = static_library('sim_world',
   'answers.cpp', 'database.cpp', 'hooks.cpp', 'load.cpp', 'offered.cpp', 'prober.cpp', 'shipped_fence.cpp', 'store.cpp', 'story.cpp', 'teams.cpp', 'timeline.cpp', 'world.cpp',
   dependencies: [controller_dep, push_dep])
 no_doctest = '-DDOCTEST_CONFIG_DISABLE' # cluster.hpp includes it for the scenarios
-sim_cluster_lib = static_library('sim_cluster', 'net.cpp', 'cluster.cpp', 'etcd.cpp', 'cluster_invariants.cpp', 'store_story.cpp',
+sim_cluster_lib = static_library('sim_cluster', 'net.cpp', 'cluster.cpp', 'etcd.cpp', 'cluster_invariants.cpp', 'store_story.cpp', 'fleet.cpp',
   cpp_args: no_doctest, dependencies: [controller_dep, push_dep])
 sim_dep = declare_dependency(link_with: [sim_cluster_lib, sim_lib], dependencies: [controller_dep, push_dep])
 
@@ -18,7 +18,7 @@ swarm_dep = declare_dependency(dependencies: sim_dep, link_with: static_library(
   'swarm/pair_faults.cpp', 'swarm/rolling_restart.cpp', 'swarm/pair_judge.cpp', 'swarm/frozen_addresses.cpp', 'swarm/setup.cpp', 'swarm/shrink.cpp', 'swarm/stage.cpp', 'swarm/trial.cpp', 'swarm/twins.cpp', 'swarm/world_faults.cpp',
   'swarm/database_judge.cpp', 'swarm/interruption.cpp', 'swarm/different_views.cpp', 'swarm/ranking_judge.cpp', 'swarm/store_worlds.cpp',
   'swarm/client_judge.cpp', 'swarm/fence_judge.cpp', 'swarm/link_faults.cpp', 'swarm/operator.cpp', 'swarm/surprise_judge.cpp',
-  'swarm/partial_faults.cpp', 'swarm/truth_judge.cpp',
+  'swarm/partial_faults.cpp', 'swarm/truth_judge.cpp', 'swarm/fleet_worlds.cpp',
   cpp_args: no_doctest, dependencies: sim_dep))
 
 # One scenario a file, named by the rule or the situation that it shows.
@@ -49,7 +49,7 @@ scenarios = files(
   'cluster/pair_stateless.cpp', 'cluster/before_disaster.cpp', 'cluster/disputes.cpp', 'cluster/lone_moves.cpp', 'drills/l08_ranking.cpp', 'cluster/deployments.cpp', 'drills/l10_deployments.cpp',
   'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp', 'cluster/required_role.cpp', 'cluster/stores.cpp',
   'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/interruption.cpp',
-  'cluster/missing_reports.cpp', 'cluster/open_ended.cpp',
+  'cluster/missing_reports.cpp', 'cluster/open_ended.cpp', 'cluster/many_databases.cpp',
   'cluster/overrides.cpp', 'cluster/partial_failures.cpp', 'cluster/before_fence.cpp', 'cluster/after_fence.cpp', 'cluster/shared_database.cpp', 'cluster/votes.cpp', 'cluster/without_peer.cpp')
 # The scenarios of the gate and the pair are a program of their own, because the first tier has no time to compile the others.
 safety_scenarios = files(

@@ -6,10 +6,13 @@
 //                                    one world, with its configuration, events and journal
 //     swarm --store SEED             one world around a store without a primary; `swarm` runs
 //                                    FAIRWAY_STORE_SEEDS of them, by default as many as clusters
+//     swarm --fleet SEED             one world with 30 databases; `swarm` runs FAIRWAY_FLEET_SEEDS of them,
+//                                    by default one for every ten clusters or fewer
 //
 // For a world that fails it prints the arguments of the smallest one that fails in the same way.
 // FAIRWAY_SWARM_JOURNALS=FILE gets a fingerprint of each journal: versions that decide alike write the same.
 #include "config/fingerprint.hpp"
+#include "tests/sim/swarm/fleet_worlds.hpp"
 #include "tests/sim/swarm/store_worlds.hpp"
 #include "tests/sim/swarm/twins.hpp"
 
@@ -85,31 +88,41 @@ unsigned run_many(const Script& first, std::uint64_t count, Counts& counts, std:
     return failed;
 }
 
-int run_one_store(std::uint64_t seed) {
+/// Worlds that have a generator and judges of their own.
+struct WorldFamily {
+    std::string name;
+    StoreVerdict (*judge)(std::uint64_t seed, Counts& counts);
+};
+const WorldFamily stores{"store", judge_store_world}, fleets{"fleet", judge_fleet_world};
+
+int run_one_of(const WorldFamily& family, std::uint64_t seed) {
     Counts counts;
-    const StoreVerdict v = judge_store_world(seed, counts);
+    const StoreVerdict v = family.judge(seed, counts);
     std::cout << v.journal;
     return v.violation.empty() ? 0 : 1;
 }
 
 /// Returns how many have failed.
-unsigned run_stores(std::uint64_t first, std::uint64_t count, Counts& counts, std::ostream& journals) {
+unsigned run_family(const WorldFamily& family, std::uint64_t first, std::uint64_t count, Counts& counts,
+                    std::ostream& journals) {
     unsigned failed = 0;
     for (std::uint64_t seed = first; seed < first + count; ++seed) {
-        const StoreVerdict v = judge_store_world(seed, counts);
-        journals << "--store " << seed << ' ' << Fnv64().add(v.journal).value << '\n';
+        const StoreVerdict v = family.judge(seed, counts);
+        journals << "--" << family.name << ' ' << seed << ' ' << Fnv64().add(v.journal).value << '\n';
         if (v.violation.empty()) continue;
         ++failed;
-        std::cout << "swarm --store " << seed << ": " << v.violation << std::endl;
+        std::cout << "swarm --" << family.name << ' ' << seed << ": " << v.violation << std::endl;
     }
-    std::cout << count << " stores from seed " << first << "; " << failed << " failed" << std::endl;
+    std::cout << count << ' ' << family.name << "s from seed " << first << "; " << failed << " failed"
+              << std::endl;
     return failed;
 }
 
 } // namespace
 
 int main(int argc, char** argv) try {
-    if (argc == 3 && std::string_view(argv[1]) == "--store") return run_one_store(std::stoull(argv[2]));
+    for (const WorldFamily& family : {stores, fleets})
+        if (argc == 3 && argv[1] == "--" + family.name) return run_one_of(family, std::stoull(argv[2]));
     if (argc > 1) return run_one(script_of({argv + 1, argv + argc}));
     const std::uint64_t first = number("FAIRWAY_SWARM_FIRST", 1);
     const char* file = std::getenv("FAIRWAY_SWARM_JOURNALS");
@@ -121,7 +134,8 @@ int main(int argc, char** argv) try {
     failed += run_many({first, true}, clusters, counts, journals);
     failed += run_many({.seed = first, .cluster = true, .pair = true}, number("FAIRWAY_PAIR_SEEDS", 8),
                        counts, journals);
-    failed += run_stores(first, number("FAIRWAY_STORE_SEEDS", clusters), counts, journals);
+    failed += run_family(stores, first, number("FAIRWAY_STORE_SEEDS", clusters), counts, journals);
+    failed += run_family(fleets, first, number("FAIRWAY_FLEET_SEEDS", (clusters + 9) / 10), counts, journals);
     for (const auto& [what, n] : counts) std::cout << n << '\t' << what << '\n';
     return failed > 0 ? 1 : 0;
 } catch (const std::exception& e) {
