@@ -131,6 +131,14 @@ Cell stateful_cell(const JsonValue& service, const JsonValue& endpoint) {
     return health_cell(endpoint.text("stateful"));
 }
 
+/// The role is the last one that the database has reported, however long ago.
+std::string role_cell(const JsonValue& service, const JsonValue& endpoint) {
+    const std::string followed = service.at("followed").text("datacenter");
+    const bool is_replaced = !followed.empty() && followed != endpoint.text("datacenter") &&
+                             endpoint.text("role") == "primary" && endpoint.text("stateful") != "ready";
+    return is_replaced ? "old primary" : or_hyphen(endpoint.text("role"));
+}
+
 /// "40% limited by load".
 std::string share_cell(const JsonValue& endpoint) {
     const std::string cap = endpoint.text("cap");
@@ -145,7 +153,7 @@ void endpoints(Context& c, const JsonValue& report, const StatedFaults& stated) 
         for (const auto& e : s.at("endpoints").items())
             if (asked_for(c, s.text("name"), e.text("datacenter")))
                 rows.push_back({s.text("name"), e.text("datacenter"), application_cell(e),
-                                stateful_cell(s, e), or_hyphen(e.text("role")), lag(e), share_cell(e),
+                                stateful_cell(s, e), role_cell(s, e), lag(e), share_cell(e),
                                 percent(e, "observed_share"), use_cell(e),
                                 or_hyphen(items_of(e.at("addresses"), " ")) +
                                     (e.text("source").empty() ? "" : " (" + e.text("source") + ")"),
@@ -332,12 +340,37 @@ static void show_untested_commits(Context& c, const std::vector<JsonValue>& serv
     note_omitted(c, omitted, "such database");
 }
 
+/// One line for each target and time, however many services have them.
+static void show_pending_failovers(Context& c, const std::vector<JsonValue>& services,
+                                   const std::string& now) {
+    std::map<std::string, std::vector<std::string>> pending;
+    for (const JsonValue& s : services) {
+        const JsonValue failover = s.at("automatic_failover").at("pending");
+        if (failover.is_null()) continue;
+        const std::string starts = failover.text("starts");
+        pending[" to " + failover.text("to") +
+                (starts > now ? " starts in " + between(now, starts) + " if this lasts." : " is due.")]
+            .push_back(s.text("name"));
+    }
+    std::vector<std::string> lines;
+    lines.reserve(pending.size());
+    for (const auto& [prospect, names] : pending)
+        lines.push_back("An automatic failover of " +
+                        (names.size() > most_notes ? counted(names.size(), "service") : listed(names)) +
+                        prospect);
+    const std::size_t omitted = shorten(c, lines, most_notes);
+    for (const std::string& line : lines) c.terminal.paragraph(line, "", Colour::warn);
+    note_omitted(c, omitted, "pending failover");
+}
+
 void show_automatic_failovers(Context& c, const JsonValue& report, bool chosen, const StatedFaults& stated) {
     const auto requested = requested_services(c, report);
+    show_pending_failovers(c, requested, report.text("at"));
     std::map<std::string, std::vector<std::string>> ready; // by the node of a pair that would fail over
     std::vector<std::string> others;
     for (const JsonValue& s : requested) {
         const JsonValue automatic = s.at("automatic_failover");
+        if (!automatic.at("pending").is_null()) continue;
         const std::string why = automatic.text("why_not");
         const bool configured = automatic.flag("approval_required");
         const bool has_alarm =

@@ -157,12 +157,14 @@ Json fault(const std::optional<FaultRecord>& f) {
 }
 
 /// Would the failover complete without an operator if the followed site were lost now?
-Json automatic(const ServiceReport& s) {
+Json automatic(const ServiceReport& s, Now now) {
     if (!s.runs_runbook) return nullptr;
     Json fields{{"ready", s.automatic_off.empty()},
                 {"why_not", s.automatic_off},
                 {"approval_required", s.approval_required}};
     if (!s.fails_over_on.empty()) fields["node"] = s.fails_over_on;
+    if (const auto& coming = s.coming_failover)
+        fields["pending"] = {{"to", coming->to}, {"starts", to_string(now.wall_at(coming->starts))}};
     return fields;
 }
 
@@ -209,7 +211,7 @@ void write(JsonWriter& out, const ServiceReport& s, Now now) {
         .field("has_database", s.has_database)
         .field("diverging_since", s.diverging_since ? Json(to_string(*s.diverging_since)) : Json(nullptr))
         .field("last_fault", fault(s.fault))
-        .field("automatic_failover", automatic(s))
+        .field("automatic_failover", automatic(s, now))
         .field("objectives_missed", s.missed)
         .field("failing", s.failing)
         .field("trouble", to_string(s.trouble))

@@ -706,6 +706,12 @@ components:
             why_not: {type: string, description: empty if ready}
             node: {type: string, description: "only in a pair that is ready: the node that would run the failover"}
             approval_required: {type: boolean, description: "the service is configured with `failover: approval`"}
+            pending:
+              type: object
+              description: "only while a failover waits for `failover.after` or `no_primary_hold`: it starts if the outage lasts"
+              properties:
+                to: {type: string}
+                starts: {type: string, format: date-time}
     Endpoint:
       type: object
       required: [datacenter, application, stateful, fit, share, addresses, reason, since]

@@ -7,6 +7,7 @@
 #include "policies/service/database/claims.hpp"
 #include "policies/service/database/cold.hpp"
 #include "policies/service/database/data_risk.hpp"
+#include "policies/service/database/first_check.hpp"
 #include "policies/service/database/followers.hpp"
 #include "policies/service/database/pair.hpp"
 #include "policies/service/database/roles.hpp"
@@ -248,6 +249,9 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);
     if (s.running && s.running->waits()) r.stake = stake_of(s, c, *s.running);
     r.coming_failover = coming_failover(s, c);
+    r.first_check = first_check(s, c);
+    r.failure_unseen = !is_failure_seen(s, c);
+    r.unreachable = unreachable_text(s, c);
     r.moved_by_another = !s.running && moving_switch(s, c);
     r.stores_unreached = answers_unreached_stores(s, c);
     r.database_times_out = r.state != ServiceStatus::abstains && s.followed &&

@@ -8,6 +8,7 @@
 #include "policies/service/answer/load.hpp"
 #include "policies/service/database/claims.hpp"
 #include "policies/service/database/cold.hpp"
+#include "policies/service/database/first_check.hpp"
 #include "policies/service/database/followers.hpp"
 #include "policies/service/database/lost_writes.hpp"
 #include "policies/service/database/pair.hpp"
@@ -96,6 +97,7 @@ class Alarms {
         if (offers.empty()) return;
         if (const Override* f = s_.frozen && first->id != AlarmId::frozen ? freezing_override(c_) : nullptr)
             add_sentence(first->text, deed(*f, "the service", c_.now.wall));
+        add_sentence(first->text, first_check(s_, c_).text);
         first->text = OperatorMessage(first->text, offers).text();
         first->next = offers.front().command;
         first->offers = std::move(offers);

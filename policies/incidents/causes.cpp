@@ -9,7 +9,6 @@
 #include "policies/service/when.hpp"
 
 #include <algorithm>
-#include <set>
 
 namespace fairway::policies {
 
@@ -194,7 +193,7 @@ Incident& Grouping::site(const std::string& datacenter, const DeadSite& dead) {
                   datacenter + (dead.returns ? " is recovering from its failure at " + begun +
                                                    ". Its services return when its checks have passed for "
                                                    "long enough."
-                                             : " has been down since " + begun + "."),
+                                             : " has been unreachable since " + begun + "."),
                   dead.since, datacenter);
     if (dead.responds && !dead.returns)
         known->text = "All checks in " + datacenter + " have been failing since " + begun + ".";
@@ -252,35 +251,6 @@ Incident& Grouping::target(const MemberReport& m) {
     return in_site(*known, source, true);
 }
 
-/// In a pair, a database that only its own node reaches shows that the private link has failed. A site that
-/// has just returned looks the same, but in one direction: the survivor's vote lasts through its hold-down.
-static bool has_broken_link(const Report& r) {
-    if (!r.cluster || !r.cluster->pair) return false;
-    std::set<std::string_view> hidden;
-    for (const MemberReport& m : r.members)
-        if (m.stateful && std::ranges::count(m.votes, Vote::pass) > 0 &&
-            std::ranges::count(m.votes, Vote::silent) > 0)
-            hidden.insert(m.datacenter);
-    static constexpr Duration boot_and_hold_down = std::chrono::minutes(1);
-    const auto has_just_connected = [&](const ClusterReport::Node& n) {
-        return n.name != r.cluster->self && r.at.mono - n.since < boot_and_hold_down;
-    };
-    return std::ranges::any_of(r.cluster->nodes, has_just_connected) ? hidden.size() > 1 : !hidden.empty();
-}
-
-/// Null: the link works.
-Incident* Grouping::broken_link(Instant since) {
-    if (!link_is_broken_) link_is_broken_ = has_broken_link(r_);
-    if (!*link_is_broken_) return nullptr;
-    Incident& i =
-        open(IncidentKind::database, "link",
-             "A database is reachable only from its own datacenter. Check the private link between the "
-             "datacenters.",
-             since);
-    i.since = std::min(i.since, since);
-    return &i;
-}
-
 /// Its checks pass, and it is kept out because they have failed too often.
 Incident& Grouping::unsteady(const EndpointReport& e) {
     return in_site(open(IncidentKind::unsteady, e.datacenter,
@@ -312,6 +282,7 @@ Incident* Grouping::cause_at(const Standing& s, const EndpointReport& e) {
     const auto m = std::ranges::find(s.failing, e.datacenter, &MemberReport::datacenter);
     if (m == s.failing.end() || (e.cold && is_being_started(**m))) return nullptr;
     if (!fenced_source(r_, **m).empty()) return &target(**m);
+    if (Incident* gateway = gateway_before(**m, *s.report)) return gateway;
     Incident* const link =
         (*m)->stateful && (*m)->verdict == Readiness::ready ? broken_link((*m)->failing_since) : nullptr;
     return link ? link : &target(**m);
@@ -355,6 +326,8 @@ Incident& Grouping::cause_of(const Alarm& a, Standing& s) {
         return open(IncidentKind::failback, r.preferred, r.preferred + " can serve again.", a.since,
                     r.preferred);
     if (Incident* link = a.id == AlarmId::cannot_commit ? broken_link(a.since) : nullptr) return *link;
+    for (const MemberReport* m : a.id == AlarmId::cannot_commit ? s.failing : decltype(s.failing)())
+        if (Incident* gateway = gateway_before(*m, r)) return *gateway;
     // While its rejoin is at work, an old primary is a part of the outage that it returns from.
     const bool rejoins = a.id == AlarmId::stale_claim && a.severity < Severity::critical;
     if (is_of_class(a, alarm_class::database) && !rejoins) {

@@ -37,7 +37,7 @@ bool is_part_of_switchover(const Report& r, const Alarm& a, const ServiceReport&
 Impact impact_of(const ServiceReport& s, bool has_harmful_alarm) {
     const bool harmed = has_harmful_alarm || s.state == ServiceStatus::abstains ||
                         std::ranges::any_of(s.endpoints, &EndpointReport::fails_clients);
-    return !harmed ? Impact::served : s.unconfirmed ? Impact::unknown : Impact::failing;
+    return !harmed ? Impact::served : s.unconfirmed || s.failure_unseen ? Impact::unknown : Impact::failing;
 }
 
 bool clients_fail(const Report& r, const Alarm& a, const ServiceReport& s) {

@@ -54,11 +54,16 @@ class Grouping {
     Incident& target(const MemberReport& m);
     Incident& unsteady(const EndpointReport& e);
     Incident& announced_drain(const EndpointReport& e);
-    Incident* broken_link(Instant since);
     Incident* cause_at(const Standing& s, const EndpointReport& e);
     Incident* cause_in(const Standing& s, const std::string& datacenter, bool urgent);
     Incident& cause_of(const Alarm& a);
     Incident& cause_of(const Alarm& a, Standing& s);
+
+    // ---- private_network.cpp
+    Incident* broken_link(Instant since);
+    const std::string& site_without_gateway();
+    Incident* failed_gateway(Instant since);
+    Incident* gateway_before(const MemberReport& m, const ServiceReport& service);
 
     // ---- node_causes.cpp
     bool is_pooler_of_fenced(const Alarm& a);
@@ -78,6 +83,7 @@ class Grouping {
     std::unordered_map<const MemberReport*, Incident*> targets_;
     std::map<std::string, Incident*> unreadable_; ///< by datacenter: a primary that rejects the probes
     std::optional<bool> link_is_broken_;          ///< of a pair; unset: not determined yet
+    std::optional<std::string> without_gateway_;  ///< the same of a larger cluster; empty: no datacenter is
     Incident* blocking_ = nullptr;                ///< that of an alarm of the class `blocking`
     std::map<std::string, Incident> found_;       ///< by id
 };

@@ -30,6 +30,13 @@ bool is_recent(const std::optional<Instant>& t, Instant now) {
     return t && now - *t < IncidentTracker::absorbs;
 }
 
+/// A page that a node has sent while it was alone ends when it has rejoined, unless the page of the cluster
+/// covers it on the pager. Its end would then only repeat that one.
+bool is_resolved_by_return(const IncidentPage& earlier, const IncidentPage& current) {
+    return earlier.instance.empty() &&
+           (earlier.group != current.group || earlier.severity > current.severity);
+}
+
 /// The key of Sighting::urgent that reports the switch.
 std::string key_of(const SwitchNote& n) {
     return n.service + " switched " + n.id + " " + fairway::to_string(n.at);
@@ -418,6 +425,7 @@ void IncidentTracker::list_pages(Report& report, const Views& views) const {
         page.borrowed = better_text(e);
         report.pages.push_back(page);
         for (IncidentPage earlier : e.replaced) {
+            if (is_resolved_by_return(earlier, page)) continue;
             earlier.text = page.text;
             earlier.shared = true;
             earlier.delivery = IncidentPage::Delivery::if_delivered;

@@ -172,6 +172,13 @@ Grouping::Standing* Grouping::standing(std::string_view service) {
 
 bool waits_for_approval(const ServiceReport& s) { return s.running && s.running->waits(); }
 
+bool needs_first_check(const Incident& i, const ServiceReport& s) {
+    if (s.first_check.text.empty()) return false;
+    if (std::ranges::binary_search(i.waiting, s.name)) return true;
+    const bool is_left_to_fairway = s.fails_over && i.next.empty();
+    return !is_left_to_fairway && !s.moved_by_another && std::ranges::binary_search(i.failing, s.name);
+}
+
 void group_incidents(Report& report) {
     mark_fenced_targets(report);
     report.incidents = Grouping(report).all();

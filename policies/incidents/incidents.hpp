@@ -18,5 +18,7 @@ void group_incidents(Report& report);
 std::string headline(const Report& report);
 
 bool waits_for_approval(const ServiceReport& service);
+/// The incident leaves a failover of the service to an operator, who has to do ServiceReport::first_check.
+bool needs_first_check(const Incident& i, const ServiceReport& s);
 
 } // namespace fairway::policies

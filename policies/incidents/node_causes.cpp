@@ -33,6 +33,9 @@ Incident& Grouping::cause_beside_services(const Alarm& a) {
         if (a.id == AlarmId::notifications) add_sentence(link->text, a.prose());
         return *link;
     }
+    const bool of_etcd =
+        a.id == AlarmId::shared_records || (a.id == AlarmId::etcd_member && !is_lost(a.subject));
+    if (Incident* gateway = of_link || of_etcd ? failed_gateway(a.since) : nullptr) return *gateway;
     // The same incident lasts through the hold-down, in which the target no longer fails.
     const auto is_outvoted = [&](const MemberReport& m) {
         return m.datacenter == a.datacenter && m.verdict == Readiness::unready &&
@@ -66,6 +69,7 @@ Incident& Grouping::cause_beside_services(const Alarm& a) {
         in_site(i, datacenter_of_node(r_.cluster->self), true);
     else if (!home.empty() && !i.unreachable) in_site(i, home, true);
     else if (i.group != "site-" + home) i.group = i.id, i.in_site = false;
+    i.unreachable = i.unreachable || of_etcd; // The probes need longer to show a failed gateway.
     i.own = i.kind == IncidentKind::node && !i.in_site && !is_of_class(a, alarm_class::clusterwide);
     return i;
 }

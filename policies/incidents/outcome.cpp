@@ -65,16 +65,21 @@ std::string abstention(const Incident& i, AffectedServices affected) {
     return {};
 }
 
+/// One service stands for all of its site, because they share the network.
+std::string check_before_failover(const Incident& i, AffectedServices affected) {
+    const ServiceReport* first = nullptr;
+    for (const ServiceReport* s : affected)
+        if (needs_first_check(i, *s) && (!first || waits_for_approval(*s) > waits_for_approval(*first)))
+            first = s;
+    return first ? first->first_check.text : "";
+}
+
 /// What has to be done before an approval is safe (policies/service/runbook/danger.cpp).
 void add_first_acts(std::string& text, const Incident& i, AffectedServices affected) {
     std::set<std::string> acts;
-    for (const ServiceReport* s : affected) {
-        if (!s->stake || !std::ranges::binary_search(i.waiting, s->name)) continue;
-        if (!s->stake->first.empty()) acts.insert(s->stake->first);
-        if (s->unconfirmed && s->running && !s->running->origin.requested())
-            acts.insert("check from another network whether " + s->running->from +
-                        " still serves clients, and approve only if it does not");
-    }
+    for (const ServiceReport* s : affected)
+        if (s->stake && !s->stake->first.empty() && std::ranges::binary_search(i.waiting, s->name))
+            acts.insert(s->stake->first);
     constexpr std::size_t most_named = 3;
     std::size_t named = 0;
     for (const std::string& act : acts)
@@ -111,6 +116,7 @@ std::string cautions_of(const Incident& i, std::span<const ServiceReport* const>
     for (const std::string& fence : fences) add_sentence(text, fence);
     add_sentence(text, unobserved_loss(i, affected));
     add_sentence(text, abstention(i, affected));
+    add_sentence(text, check_before_failover(i, affected));
     add_first_acts(text, i, affected);
     if (i.node_lost) add_sentence(text, automatic_failover_outcome(report));
     return text;

@@ -23,6 +23,7 @@ struct PageContent {
     std::vector<const Alarm*> alarms; ///< the most important first
     std::set<std::string> failing, waiting, critical, others;
     std::set<std::string> acts;                 ///< what has to be done before an approval
+    std::map<std::string, FirstCheck> checks;   ///< by service: what has to be found out before a failover
     std::vector<const ServiceReport*> services; ///< the most urgent first
 };
 
@@ -101,7 +102,10 @@ void add_details(std::string& text, const PageContent& c, Figures figures) {
 }
 
 std::string description_of(const PageContent& c, std::string text, Figures figures) {
-    std::size_t lines = 0;
+    std::size_t checks = 0, lines = 0;
+    for (const auto& [service, check] : c.checks)
+        if (!check.command.empty() && ++checks <= most_commands)
+            text += service + ": To check first, run this from another network:\n" + check.command + "\n";
     for (const std::string& act : c.acts)
         if (++lines <= most_acts) text += act + "\n";
     add_details(text, c, figures);
@@ -130,7 +134,7 @@ std::string command_of(const IncidentPage& page, const PageContent& c,
                        const std::vector<std::string>& services) {
     const bool choice = std::ranges::any_of(c.alarms, [](const Alarm* a) { return a->offers.size() > 1; });
     for (const Incident* cause : c.causes)
-        if (!cause->next.empty() && c.acts.empty() && !choice) return cause->next.front();
+        if (!cause->next.empty() && c.acts.empty() && c.checks.empty() && !choice) return cause->next.front();
     const bool urgent = !c.failing.empty() || !c.critical.empty();
     if (services.size() == 1 || (urgent && !services.empty())) {
         const std::string& title = services.front();
@@ -141,21 +145,35 @@ std::string command_of(const IncidentPage& page, const PageContent& c,
 
 std::string clock_time(WallTime t) { return fairway::to_string(t).substr(11, 8) + " UTC"; }
 
+std::string unseen_failure(const std::string& unreachable, const std::vector<std::string>& services) {
+    const std::string clients = "clients of " + some_names(services, most_in_summary);
+    if (unreachable.empty()) return "The latest probes show no failure for " + clients + ".";
+    return unreachable + ", so " + clients + " may be failing.";
+}
+
 /// "Clients of shop are failing. www is served from west."
 std::string client_experience(const Report& r, const PageContent& c) {
     std::vector<std::string> failing, unknown, passing;
+    std::string without_database;                           // who cannot reach that of `passing`
+    std::map<std::string, std::vector<std::string>> unseen; // by who cannot reach what
     std::map<std::string, std::vector<std::string>> served; // by their sites
     for (const ServiceReport* s : c.services) {
         std::vector<std::string> sites;
         for (const EndpointReport& e : s->endpoints)
             if (e.in_plan && e.share > 0) sites.push_back(e.datacenter);
+        if (s->database_times_out && without_database.empty()) without_database = s->unreachable;
         if (s->database_times_out) passing.push_back(s->name);
         else if (s->unconfirmed && r.cluster) unknown.push_back(s->name);
-        else if (s->impact != Impact::served) failing.push_back(s->name);
+        else if (s->impact == Impact::unknown) unseen[s->unreachable].push_back(s->name);
+        else if (s->impact == Impact::failing) failing.push_back(s->name);
         else if (!sites.empty()) served[some_names(sites, most_in_summary)].push_back(s->name);
     }
     std::string text;
     if (!failing.empty()) text = "Clients of " + some_names(failing, most_in_summary) + " are failing.";
+    std::size_t described = 0;
+    for (const auto& [unreachable, names] : unseen)
+        if (++described <= most_in_summary) add_sentence(text, unseen_failure(unreachable, names));
+    if (!without_database.empty()) add_sentence(text, without_database + ".");
     if (!passing.empty())
         add_sentence(text, "the application of " + some_names(passing, most_in_summary) +
                                " passes, and only the probes of its database time out");
@@ -309,7 +327,10 @@ std::map<std::string, PageText> page_texts(const Report& r, Figures figures) {
         by_cause[i.id] = &c;
         c.causes.push_back(&i);
         for (const std::string& name : i.failing)
-            (services.at(name)->unconfirmed ? c.critical : c.failing).insert(name);
+            (services.at(name)->impact == Impact::unknown ? c.critical : c.failing).insert(name);
+        for (const std::string& name : i.services)
+            if (const ServiceReport& s = *services.at(name); needs_first_check(i, s))
+                c.checks.emplace(name, s.first_check);
         c.waiting.insert(i.waiting.begin(), i.waiting.end());
         c.others.insert(i.services.begin(), i.services.end());
         for (const std::string& name : i.waiting)

@@ -95,6 +95,12 @@ struct Stake {
     std::string restart{}; ///< how to start the primary that an automatic failover has stopped
 };
 
+/// What an operator has to find out before a command replaces a primary that the probes cannot see.
+struct FirstCheck {
+    std::string text{};    ///< The question and how to answer it, in sentences. Empty: no check is needed.
+    std::string command{}; ///< It answers the question from another network. Empty: none is known.
+};
+
 /// The latest run of the preflight hook with one datacenter as the target.
 struct PreflightReport {
     std::string datacenter;
@@ -157,7 +163,7 @@ inline constexpr Duration time_to_rejoin = std::chrono::minutes(5);
 enum class Impact : std::uint8_t {
     served,
     failing,
-    unknown ///< They fail as far as this name server can see, but others may serve them.
+    unknown ///< The checks fail, but no response shows that the clients do.
 };
 
 struct ServiceReport {
@@ -172,6 +178,10 @@ struct ServiceReport {
     std::optional<Switch> running;
     std::optional<Stake> stake{}; ///< of `running`, while it waits for approval
     std::optional<ComingFailover> coming_failover{};
+    FirstCheck first_check{};
+    bool failure_unseen = false; ///< Neither its answer nor a latest probe shows that its clients fail.
+    std::string
+        unreachable{}; ///< "ns2 and ns3 cannot reach the database in east", of the sites in its answer
     bool fails_over = false;       ///< An automatic failover is due or runs, and needs no operator so far.
     bool moved_by_another = false; ///< another service has a switch that moves its database
     bool rejoins = false;          ///< it has a rejoin hook

@@ -45,7 +45,7 @@ scenarios = files(
   'drills/l01a_standing_error.cpp', 'drills/unlinked.cpp', 'drills/l16a_cold_standby.cpp', 'drills/l18a_unhealthy_target.cpp',
   'drills/recovery_pages.cpp', 'drills/weak_targets.cpp', 'drills/l16b_several_systems.cpp', 'cluster/failed_promotion.cpp', 'drills/l16_old_lag.cpp', 'drills/why.cpp', 'drills/wrong_places.cpp',
   'cluster/active_site.cpp', 'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
-  'cluster/operation.cpp', 'cluster/pages.cpp', 'cluster/pair_pages.cpp',
+  'cluster/operation.cpp', 'cluster/page_evidence.cpp', 'cluster/pages.cpp', 'cluster/pair_pages.cpp',
   'cluster/pair_stateless.cpp', 'cluster/before_disaster.cpp', 'cluster/disputes.cpp', 'cluster/lone_moves.cpp', 'drills/l08_ranking.cpp', 'cluster/deployments.cpp', 'drills/l10_deployments.cpp',
   'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp', 'cluster/required_role.cpp', 'cluster/stores.cpp',
   'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/interruption.cpp',

@@ -237,7 +237,7 @@ Outage gone(const ServiceContext& c, EndpointIndex e, Duration delay = {}) {
 Outage database_down(const ServiceState& s, const ServiceContext& c, const SiteClaim& site) {
     Outage o{.kind = Outage::Kind::database_down};
     o.starts = o.asks = *s.site.database_down + c.service.no_primary_hold;
-    o.what = "no database in " + c.datacenter(site.endpoint) + " has accepted writes since " +
+    o.what = "no database in " + c.datacenter(site.endpoint) + " has been seen to accept writes since " +
              policies::when(c.now.wall_at(*s.site.database_down), c.now.wall);
     const bool names_no_role = site.ended() && site.known && !site.answers;
     if (names_no_role) o.asks = c.now.mono;

@@ -2,6 +2,7 @@
 
 #include "policies/service/database/data_risk.hpp"
 #include "policies/service/database/database.hpp"
+#include "policies/service/database/first_check.hpp"
 #include "policies/service/database/offered_commands.hpp"
 #include "policies/service/database/roles.hpp"
 #include "policies/service/database/runner.hpp"
@@ -125,9 +126,7 @@ Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w
     if (to) danger.loss = data_loss(s, c, *to, leaves_two_primaries(danger.blockers));
     if (to) danger.read_only = nothing_is_promoted(c, *to);
     danger.fence_again = w.fence.failed() && fence_ahead(w, c.service);
-    if (!w.origin.requested() && only_database_times_out(s, c))
-        danger.first_check = "first check from another network whether " + w.from +
-                             " still serves clients, and approve only if it does not";
+    danger.first_check = first_check(s, c).text;
     if (!w.waits() || !w.holds_primary() || !c.service.follows_primary()) return danger;
     const bool has_hook = can_roll_back(w, c.service);
     if (has_hook) danger.unfence = command_text(Abort{c.service.title()}, s, c);

@@ -1,13 +1,17 @@
 #include "policies/service/watchers/impact.hpp"
 
+#include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/service/database/claims.hpp"
 #include "policies/service/database/database.hpp"
+#include "policies/service/database/first_check.hpp"
+#include "policies/service/database/followers.hpp"
 #include "policies/service/database/roles.hpp"
 #include "policies/service/database/site_data.hpp"
 #include "policies/service/sites/site_facts.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace fairway::policies {
 
@@ -66,6 +70,32 @@ std::optional<Instant> database_failing_since(const ServiceState& s, const Servi
     return !s.cannot_commit ? std::nullopt : std::optional(s.cannot_commit->since);
 }
 
+/// A freeze may keep a single failed address in the answer, while its site passes.
+bool application_responds_badly(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    if (!s.frozen && !application_failing_since(s, c, e)) return false;
+    return std::ranges::any_of(c.bound[e].application, [&](const BoundCheck& check) {
+        return std::ranges::any_of(check.members, [&](MemberSlot slot) {
+            return check.should_pass ? responds_badly(c.members[slot], c) : c.members[slot].health.passed();
+        });
+    });
+}
+
+bool database_is_stopped(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    if (!c.service.follows_primary()) {
+        const auto refuses_clients = [&](const MemberState& m) {
+            return m.spec.stateful && (responds_badly(m, c) || (m.health.passed() && m.health.failing()));
+        };
+        return s.endpoints[e].observed.stateful == Readiness::unready && c.any_member(e, refuses_clients);
+    }
+    if (!database_failing_since(s, c, e)) return false;
+    if (const Switch* w = moving_switch(s, c); w && w->from == c.datacenter(e) && w->fence.done())
+        return true;
+    const auto is_primary = [](const MemberState& m) {
+        return m.health.passed() && m.health.claim.role == Role::primary && m.health.meets.fails == 0;
+    };
+    return !has_unseen_primary(c, e) && (missing_primary(s, c) || !c.any_member(e, is_primary));
+}
+
 } // namespace
 
 std::optional<ClientFailure> failure_for_clients(const ServiceState& s, const ServiceContext& c,
@@ -100,6 +130,30 @@ bool fails_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex
     const auto is_answered = [&](const Choice& k) { return k.endpoint == e; };
     return std::ranges::any_of(s.plan.choices, is_answered) &&
            (failure_for_clients(s, c, e) || has_yet_to_rise(s, c, e));
+}
+
+bool is_failure_seen(const ServiceState& s, const ServiceContext& c) {
+    if (s.cannot_commit || answer_is_error(s, c) || serves_standby(s, c)) return true;
+    return std::ranges::any_of(s.plan.choices, [&](const Choice& k) {
+        if (k.endpoint == no_endpoint) return k.fails();
+        return application_responds_badly(s, c, k.endpoint) || database_is_stopped(s, c, k.endpoint);
+    });
+}
+
+std::string unreachable_text(const ServiceState& s, const ServiceContext& c) {
+    std::set<std::string> nodes, tiers, sites;
+    for (const Choice& k : s.plan.choices) {
+        if (k.endpoint == no_endpoint) continue;
+        c.each_member(k.endpoint, [&](const MemberState& m) {
+            for (std::string& node : unreachable_from(m, c)) {
+                nodes.insert(std::move(node));
+                tiers.insert(m.spec.stateful ? "the database" : "the application");
+                sites.insert(c.datacenter(k.endpoint));
+            }
+        });
+    }
+    const auto names = [](const std::set<std::string>& all) { return listed({all.begin(), all.end()}); };
+    return nodes.empty() ? "" : names(nodes) + " cannot reach " + names(tiers) + " in " + names(sites);
 }
 
 bool primary_has_left(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {

@@ -5,6 +5,7 @@
 #include "policies/service/service.hpp"
 
 #include <optional>
+#include <string>
 
 namespace fairway::policies {
 
@@ -18,6 +19,11 @@ std::optional<ClientFailure> failure_for_clients(const ServiceState& s, const Se
                                                  EndpointIndex e);
 /// The site is in the answer, and has such a failure.
 bool fails_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+/// DNS answers with an error, or in a site of the answer the latest probe of the application has got a bad
+/// response, or the database is known to be stopped. Silence shows none of that.
+bool is_failure_seen(const ServiceState& s, const ServiceContext& c);
+/// "ns2 and ns3 cannot reach the database in east", of the sites in the answer. It may be empty.
+std::string unreachable_text(const ServiceState& s, const ServiceContext& c);
 /// The followed database has lost its role, and another one has it.
 bool primary_has_left(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 /// Each site of the answer has a database that claims the role, whether or not it is followed.

@@ -3,6 +3,7 @@
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/service/database/claims.hpp"
+#include "policies/service/database/first_check.hpp"
 #include "policies/service/database/followers.hpp"
 #include "policies/service/database/unreadable.hpp"
 #include "policies/service/runbook/gate.hpp"
@@ -84,12 +85,19 @@ bool is_minority_view(const ServiceState& s, const ServiceContext& c) {
            only_database_times_out(s, c);
 }
 
+/// The followed database may still accept writes.
+static bool is_primary_out_of_reach(const ServiceState& s, const ServiceContext& c) {
+    const Switch* w = moving_switch(s, c);
+    return s.followed && !(w && w->fence.done()) && has_unseen_primary(c, s.followed->endpoint);
+}
+
 std::string no_primary_text(const ServiceState& s, const ServiceContext& c) {
     std::string text =
         only_database_times_out(s, c) ? "The database in " + c.datacenter(s.followed->endpoint) +
                                             " times out, while the application there passes."
-        : is_only_out_of_reach(s, c) ? c.model.node.name + " reaches no database that accepts writes."
-                                     : "No database accepts writes.";
+        : is_only_out_of_reach(s, c)    ? c.model.node.name + " reaches no database that accepts writes."
+        : is_primary_out_of_reach(s, c) ? "No reachable database accepts writes."
+                                        : "No database accepts writes.";
     if (s.followed) add_sentence(text, "traffic stays on " + c.datacenter(s.followed->endpoint));
     add_sentence(text, held_switch(s, c) ? "a freeze holds the switch to " + held_switch(s, c)->to
                        : s.running       ? switch_progress(*s.running)

@@ -43,7 +43,7 @@ TEST_CASE(
     CAPTURE(east.text);
     CAPTURE(east.outcome);
     CHECK(east.id == "datacenter-east");
-    CHECK(east.text.starts_with("east has been down since "));
+    CHECK(east.text.starts_with("east has been unreachable since "));
     CHECK(east.outcome.starts_with("1 service needs approval, 3 failed over. The primary in east may have"));
     CHECK(east.next == std::vector{"fairwayctl approve " + s.waiting_switch("shop")});
     CHECK(headline(report) == east.text + " " + east.outcome);

@@ -233,6 +233,34 @@ TEST_CASE("status NAME states a lag once, and an outcome once for the same servi
     CHECK(said.find("endpoint_unfit") == said.npos);
 }
 
+TEST_CASE("status announces a pending failover, and shows an unreachable old primary as that") {
+    Scratch scratch;
+    const std::string path = (scratch.path / "s").string();
+    HttpServer server(listen_unix(path), [](const HttpRequest&) {
+        return HttpResponse{200, R"({"headline":"Trouble.","at":"2026-11-20T07:00:10.000Z","services":[
+            {"name":"shop.test","followed":{"datacenter":"east"},
+             "automatic_failover":{"ready":true,"pending":{"to":"west","starts":"2026-11-20T07:00:27.000Z"}},
+             "endpoints":[{"datacenter":"east","role":"primary","stateful":"unready"}]},
+            {"name":"api.test","followed":{"datacenter":"west"},
+             "endpoints":[{"datacenter":"east","role":"primary","stateful":"unready"},
+                          {"datacenter":"west","role":"primary","stateful":"ready"}]}]})"};
+    });
+    const auto status = [&](const std::string& name) {
+        return ctl("--socket " + path + " status " + name).said;
+    };
+    for (const std::string& said : {status(""), status("shop.test")}) {
+        INFO(said);
+        CHECK(said.find("An automatic failover of shop.test to west starts in 17s if this lasts.") !=
+              said.npos);
+        CHECK(said.find("is ready") == said.npos);
+        CHECK(said.find("old primary") == said.npos);
+    }
+    const std::string said = status("api.test");
+    INFO(said);
+    CHECK(said.find("old primary") != said.npos);
+    CHECK(said.find("old primary") == said.rfind("old primary"));
+}
+
 TEST_CASE("status NAME states a freeze, an outage and its approval once") {
     Scratch scratch;
     const std::string path = (scratch.path / "s").string();
