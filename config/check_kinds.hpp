@@ -137,7 +137,7 @@ struct PostgresCheck {
     Tls tls = Tls::prefer;
     std::string ca_file;
     std::optional<bool> write_test{}; ///< unset: where ProbeSpec::followed is true
-    bool tls_by_ca = false; ///< `tls` is verify_ca because the file has a `ca` and no `mode`
+    bool tls_by_ca = false;           ///< `tls` is verify_ca because the file has a `ca` and no `mode`
     bool operator==(const PostgresCheck&) const = default;
 };
 

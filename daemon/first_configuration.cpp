@@ -116,7 +116,8 @@ void tell_faults(Loaded& loaded, const Diagnostics& problems) {
     add_sentence(loaded.other, faults.front());
     if (faults.size() > 1) add_sentence(loaded.other, "there are " + more);
     if (!first(problems, Diagnostic::Severity::unsafe).empty())
-        add_sentence(loaded.other, "until then, an unsafe service needs approval for its hooks, and fails back manually");
+        add_sentence(loaded.other,
+                     "until then, an unsafe service needs approval for its hooks, and fails back manually");
     add_sentence(loaded.other, "correct the file, then: fairwayctl reload");
 }
 

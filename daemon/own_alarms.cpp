@@ -119,8 +119,9 @@ void OwnAlarms::configuration(const std::string& file, OperatorMessage why, bool
 
 void OwnAlarms::faulty_configuration(const std::string& file, const std::string& why) {
     started_on_other_ = true;
-    set(with_severity(make_alarm(AlarmId::configuration, file + " is in force, but needs a correction: " + why),
-                      Severity::critical),
+    set(with_severity(
+            make_alarm(AlarmId::configuration, file + " is in force, but needs a correction: " + why),
+            Severity::critical),
         true);
 }
 

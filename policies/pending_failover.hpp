@@ -1,5 +1,5 @@
-// Whether the running process may be about to fail a database over, as far as its status shows. A process that
-// took over then would not know the replication lag, and would have to ask for approval.
+// Whether the running process may be about to fail a database over, as far as its status shows. A process
+// that took over then would not know the replication lag, and would have to ask for approval.
 #pragma once
 
 #include "config/model.hpp"

@@ -5,7 +5,9 @@ namespace fairway::policies {
 SwitchStep Switch::step() const {
     const auto next = [](const auto& in) {
         if constexpr (requires { in.next; }) return in.next;
-        else return std::is_same_v<decltype(in), const phase::Fencing&> ? SwitchStep::fence : SwitchStep::unfence;
+        else
+            return std::is_same_v<decltype(in), const phase::Fencing&> ? SwitchStep::fence
+                                                                       : SwitchStep::unfence;
     };
     return std::visit(next, phase);
 }

@@ -43,7 +43,8 @@ struct Fencing {
     bool stopped_primary = false; ///< It has just failed after stopping the primary, and has not paged yet.
 };
 
-/// The fence has succeeded, or the switch continues without it. A new target is prepared and fenced for again.
+/// The fence has succeeded, or the switch continues without it. A new target is prepared and fenced for
+/// again.
 struct Fenced {
     SwitchStep next = SwitchStep::promote;
 };
@@ -68,7 +69,7 @@ struct Moved {
 
 } // namespace phase
 
-using SwitchPhase =
-    std::variant<phase::Unfenced, phase::Fencing, phase::Fenced, phase::Undoing, phase::Promoting, phase::Moved>;
+using SwitchPhase = std::variant<phase::Unfenced, phase::Fencing, phase::Fenced, phase::Undoing,
+                                 phase::Promoting, phase::Moved>;
 
 } // namespace fairway::policies

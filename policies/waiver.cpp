@@ -7,12 +7,14 @@ namespace fairway::policies {
 
 namespace {
 constexpr auto blocker_words = std::to_array<std::string_view>(
-    {"unfenced",          "old_primary",     "old_primary_unseen", "primary_witnessed", "data_at_risk",
-     "unobserved_writes", "less_advanced",   "not_caught_up",      "backlog",           "not_promotable",
-     "target_unhealthy",  "never_passed",    "unknown_site",       "target_unseen",     "reason_unconfirmed",
-     "another_claim",     "without_cluster", "not_current",        "without_peer",      "needs_approval",
-     "no_runner",         "no_required_fence", "not_storable",     "hold_window",       "outage_unproved",
-     "cannot_commit",     "not_ready",       "switch_open",        "turned_back",       "hook_runs"});
+    {"unfenced",        "old_primary",       "old_primary_unseen", "primary_witnessed",
+     "data_at_risk",    "unobserved_writes", "less_advanced",      "not_caught_up",
+     "backlog",         "not_promotable",    "target_unhealthy",   "never_passed",
+     "unknown_site",    "target_unseen",     "reason_unconfirmed", "another_claim",
+     "without_cluster", "not_current",       "without_peer",       "needs_approval",
+     "no_runner",       "no_required_fence", "not_storable",       "hold_window",
+     "outage_unproved", "cannot_commit",     "not_ready",          "switch_open",
+     "turned_back",     "hook_runs"});
 static_assert(blocker_words.size() == static_cast<std::size_t>(BlockerId::hook_runs) + 1);
 } // namespace
 

@@ -27,7 +27,7 @@ struct ServiceNotes {
     Service::Standby shipped_standby{};          ///< what the product in `hooks.use` has
     std::string settings_file;                   ///< what a shipped `promote` reads; empty: there is none
     bool checks_usable = true;                   ///< false: one of its checks was refused
-    std::optional<Place> families; ///< where it is said that they are independent
+    std::optional<Place> families;               ///< where it is said that they are independent
     std::vector<Place> endpoints;
     bool usable = true; ///< false: part of it was refused, and checks that need the whole are left out
 };

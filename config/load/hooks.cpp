@@ -40,8 +40,8 @@ struct ShippedProduct {
         return own != Duration{} ? own : key.shipped_timeout;
     }
 };
-// The `promote` of rbd waits for the final snapshot. That of postgresql-backup takes a backup and restores it,
-// and its `rejoin` takes a backup.
+// The `promote` of rbd waits for the final snapshot. That of postgresql-backup takes a backup and restores
+// it, and its `rejoin` takes a backup.
 constexpr std::array<ShippedProduct, 5> shipped_products{
     {{"postgresql", "FAIRWAY_POSTGRESQL"},
      {"patroni", "FAIRWAY_PATRONI"},
@@ -125,8 +125,10 @@ std::vector<std::string> read_shipped(const Mapping& m, Draft& d) {
 
 /// The file that a shipped hook reads.
 std::string settings_file_of(const Hook& hook) {
-    if (!hook.environment.empty()) return hook.environment.front().substr(hook.environment.front().find('=') + 1);
-    return "/etc/fairway/" + std::filesystem::path(hook.exec.front()).parent_path().filename().string() + ".conf";
+    if (!hook.environment.empty())
+        return hook.environment.front().substr(hook.environment.front().find('=') + 1);
+    return "/etc/fairway/" + std::filesystem::path(hook.exec.front()).parent_path().filename().string() +
+           ".conf";
 }
 
 } // namespace

@@ -19,7 +19,8 @@ constexpr Key name_server_keys[] = {
      "The name of this name server in logs, in metrics and in the cluster. Without it, a node whose host "
      "name is not in `cluster.nodes` is the one node that its certificate names."},
     {"node.datacenter", text, "none of the datacenters",
-     "The datacenter in which this name server runs. It requires `self_doubt.references`, except in a cluster "
+     "The datacenter in which this name server runs. It requires `self_doubt.references`, except in a "
+     "cluster "
      "of three locations."},
     Key{"node.role", word, "full",
         "A `witness` probes targets and votes, but serves no DNS. In a cluster, the role must match the one "
@@ -27,7 +28,8 @@ constexpr Key name_server_keys[] = {
         .one_of("full | witness"),
     {"node.runbook", boolean, "false",
      "Outside a cluster, true declares that this is the only Fairway, although the zone lists several name "
-     "servers. In a cluster without etcd, it designates the one node that runs the hooks. With `cluster.etcd` "
+     "servers. In a cluster without etcd, it designates the one node that runs the hooks. With "
+     "`cluster.etcd` "
      "it defaults to true on every node except witnesses. A pair (`cluster.pair`) excludes it."},
 
     {"cluster", mapping, "",

@@ -119,9 +119,11 @@ constexpr Key services_keys[] = {
      "The fallback addresses that are returned when no healthy datacenter is in rotation."},
     {"services.*.on_all_down.static.[]", address, "", "A fallback address."},
     {"services.*.failover", mapping, "", "What happens when a datacenter fails. A single word sets `mode`."},
-    Key{"services.*.failover.mode", word, "`automatic`; with `stateful` checks or a `promote` hook `approval`",
+    Key{"services.*.failover.mode", word,
+        "`automatic`; with `stateful` checks or a `promote` hook `approval`",
         "`active_passive`: whether the service fails over automatically, or waits for `fairwayctl approve`. "
-        "Beside a `promote` hook, `automatic` requires a `fence` hook. With `follow: primary` it also requires an "
+        "Beside a `promote` hook, `automatic` requires a `fence` hook. With `follow: primary` it also "
+        "requires an "
         "`application` check, and `max_lag` if the database reports a lag."}
         .one_of("automatic | auto | approval"),
     Key{"services.*.failover.after", duration, "30s",
@@ -176,7 +178,8 @@ constexpr Key services_keys[] = {
      "The programs or URLs that perform a failover or switchover of the database."},
     Key{"services.*.hooks.use", word, "",
         "Selects the shipped hooks of a product: `preflight`, `fence`, `promote`, `unfence`, `rejoin` and "
-        "`failback`, with their timeouts and the product's `standby`. A hook that is listed beside it overrides the "
+        "`failback`, with their timeouts and the product's `standby`. A hook that is listed beside it "
+        "overrides the "
         "settings that it names. `rbd` and `postgresql-backup` need no `failback`."}
         .one_of("postgresql | patroni | mysql | rbd | postgresql-backup"),
     {"services.*.hooks.sites", path, "/etc/fairway/PRODUCT.conf",

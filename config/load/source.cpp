@@ -129,7 +129,8 @@ void Source::join(Model& model, const std::vector<Join>& joins, Diagnostics& pro
         remove_acme_records(b_);
         index_records();
         admit(joins);
-        apart(Diagnostics::Faults::leave_out, [&] { settle_services(b_); }); // bind() has reported the problems
+        apart(Diagnostics::Faults::leave_out,
+              [&] { settle_services(b_); }); // bind() has reported the problems
         add_acme_records(b_);
         split_families(b_);
     });
@@ -225,7 +226,8 @@ void Source::review_joinable(const Name& name, Node::Member member, const std::s
     bool usable = false;
     Diagnostics problems = read_alone(name, member, usable);
     if (problems.ok())
-        problems = apart(Diagnostics::Faults::refuse, [&] { settle_services(b_), review_services(b_), split_families(b_); });
+        problems = apart(Diagnostics::Faults::refuse,
+                         [&] { settle_services(b_), review_services(b_), split_families(b_); });
     const auto fault = [&](const Place& place, const std::string& message) {
         found_.fault(place, message);
         if (template_fault_.empty()) template_fault_ = place.to_string() + ": " + message;

@@ -62,8 +62,9 @@ void require_one_standby(std::span<const std::size_t> services, Binding& b) {
     const Service& first = b.model.services[services.front()];
     for (const std::size_t i : services)
         if (const Service& s = b.model.services[i]; s.standby != first.standby)
-            b.problems.error(b.services[i].name, s.title() + " and " + first.title() +
-                                                     " use the same database, so they need the same `standby`");
+            b.problems.error(b.services[i].name,
+                             s.title() + " and " + first.title() +
+                                 " use the same database, so they need the same `standby`");
 }
 
 void review_standby(Service& s, const ServiceNotes& notes, Binding& b) {

@@ -68,24 +68,27 @@ void add_failback_hazard(const Service& s, const ServiceNotes& notes, Hazards& o
 bool has_read_only_standbys(const Check& check, const Service& s) {
     if (!needs_primary(check)) return false;
     if (is_active_passive(s))
-        return !std::holds_alternative<ExecCheck>(check.kind) && !std::holds_alternative<PushCheck>(check.kind);
-    return std::holds_alternative<PostgresCheck>(check.kind) || std::holds_alternative<PatroniCheck>(check.kind);
+        return !std::holds_alternative<ExecCheck>(check.kind) &&
+               !std::holds_alternative<PushCheck>(check.kind);
+    return std::holds_alternative<PostgresCheck>(check.kind) ||
+           std::holds_alternative<PatroniCheck>(check.kind);
 }
 
 void add_role_hazard(const Service& s, const ServiceNotes& notes, const Model& model, Hazards& out) {
     if (s.follows_primary() || (is_active_passive(s) && s.group)) return;
     auto checks = required_checks(s.stateful, model);
-    if (!is_active_passive(s)) std::ranges::copy(required_checks(s.application, model), std::back_inserter(checks));
+    if (!is_active_passive(s))
+        std::ranges::copy(required_checks(s.application, model), std::back_inserter(checks));
     if (std::ranges::any_of(checks, [](const Check* c) { return c->requirements.role.has_value(); })) return;
     const auto check = std::ranges::find_if(checks, [&](auto* c) { return has_read_only_standbys(*c, s); });
     if (check == checks.end()) return;
     const std::string& name = (*check)->name;
-    out.push_back({notes.policy,
-                   "the answer does not follow the role of the database, so clients can be sent to a "
-                   "read-only standby. " +
-                       (is_active_passive(s) ? "Add `follow: primary` to the policy"
-                                             : "Add `role: primary` to the check " + name) +
-                       ". If the service works beside a standby, set `role: any` in the check " + name});
+    out.push_back(
+        {notes.policy, "the answer does not follow the role of the database, so clients can be sent to a "
+                       "read-only standby. " +
+                           (is_active_passive(s) ? "Add `follow: primary` to the policy"
+                                                 : "Add `role: primary` to the check " + name) +
+                           ". If the service works beside a standby, set `role: any` in the check " + name});
 }
 
 /// Sentinel and MongoDB demote a replaced primary themselves, so every name server finds the same one.
@@ -132,7 +135,8 @@ bool probe_different_databases(const Service& a, const Service& b, const Model& 
 bool has_withheld_password(const Service& s, const Model& model) {
     bool withheld = false;
     for (const auto* tier : {&s.application, &s.stateful})
-        if (*tier) each_check(**tier, [&](CheckIndex c, bool) { withheld |= model.checks[c]->withholds_password; });
+        if (*tier)
+            each_check(**tier, [&](CheckIndex c, bool) { withheld |= model.checks[c]->withholds_password; });
     return withheld;
 }
 
@@ -194,11 +198,12 @@ void review_unsafe_services(Binding& b) {
 void review_missing_references(Binding& b) {
     const Model& m = b.model;
     if (!m.node.datacenter || !m.self_doubt.references.empty() || m.cluster.locations() >= 3) return;
-    b.problems.unsafe(b.node_datacenter.line != 0 ? b.node_datacenter : b.cluster_section,
-                      "this name server is in " + m.datacenters[*m.node.datacenter].name +
-                          " and has no references, so it cannot distinguish its own isolation from the loss of "
-                          "other datacenters. Name a server outside your datacenters: "
-                          "`self_doubt: {references: [\"tcp://ADDRESS:PORT\"]}`");
+    b.problems.unsafe(
+        b.node_datacenter.line != 0 ? b.node_datacenter : b.cluster_section,
+        "this name server is in " + m.datacenters[*m.node.datacenter].name +
+            " and has no references, so it cannot distinguish its own isolation from the loss of "
+            "other datacenters. Name a server outside your datacenters: "
+            "`self_doubt: {references: [\"tcp://ADDRESS:PORT\"]}`");
 }
 
 } // namespace fairway::load

@@ -90,7 +90,8 @@ std::string automatic_failovers(const Report& r) {
     if (first.coming_failover)
         return what + " starts at " + to_string(r.at.wall_at(first.coming_failover->starts)).substr(11, 8) +
                " UTC if this lasts.";
-    return what + (first.running && first.running->rollback() ? " is being rolled back." : " is in progress.");
+    return what +
+           (first.running && first.running->rollback() ? " is being rolled back." : " is in progress.");
 }
 
 /// Without trouble, the report's headline already counts the services that are up.

@@ -26,7 +26,8 @@ FailoverStatus::Switch switch_phase(const JsonValue& running) {
 }
 
 /// The failing targets, by service and datacenter.
-using FailingTargets = std::map<std::pair<std::string, std::string>, std::vector<FailoverStatus::FailingTarget>>;
+using FailingTargets =
+    std::map<std::pair<std::string, std::string>, std::vector<FailoverStatus::FailingTarget>>;
 
 FailingTargets failing_targets(const JsonValue& status) {
     const WallTime now = parse_time(status.text("at")).value_or(WallTime{});
@@ -67,7 +68,8 @@ std::string service_with_pending_failover(const Model& model) {
     for (const JsonValue& service : status.at("services").items()) {
         const JsonValue automatic = service.at("automatic_failover");
         if (automatic.is_null() || automatic.flag("approval_required")) continue;
-        if (policies::is_failover_pending(failover_status(service, failing), model)) return service.text("name");
+        if (policies::is_failover_pending(failover_status(service, failing), model))
+            return service.text("name");
     }
     return {};
 }

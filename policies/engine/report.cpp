@@ -342,7 +342,8 @@ void share_prospects(Report& r, std::span<const ServiceContext> contexts, const 
 bool runs_failover(const ServiceState& s, const ServiceContext& c) {
     const Switch* w =
         c.service.hooks.empty() && !c.service.stateful && !c.service.group ? nullptr : moving_switch(s, c);
-    if (!w || w->origin.requested() || w->waits() || w->step() >= SwitchStep::after_failover || held_switch(s, c))
+    if (!w || w->origin.requested() || w->waits() || w->step() >= SwitchStep::after_failover ||
+        held_switch(s, c))
         return false;
     const bool fence_is_overdue =
         w->step() == SwitchStep::fence && c.now.wall - w->step_since >= fence_pages_after;

@@ -295,7 +295,8 @@ Task<Finding> look(const PostgresCheck& check, Look at) {
         facts.standbys = static_cast<unsigned>(number(answer.row[wal_senders]).value_or(0));
     facts.cannot_commit = why_no_commit(answer.row, facts, at);
     WriteTests::Result writes;
-    if (check.write_test.value_or(at.spec.followed) && facts.role == Role::primary && facts.read_only == false) {
+    if (check.write_test.value_or(at.spec.followed) && facts.role == Role::primary &&
+        facts.read_only == false) {
         Task<WriteTests::Result> testing = at.tools.write_tests.of(at.loop(), std::move(*q), deadline);
         writes = co_await testing;
     }

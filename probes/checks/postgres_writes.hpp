@@ -11,8 +11,8 @@ namespace fairway::probes {
 class WriteTests {
   public:
     struct Result {
-        std::string failure{}; ///< the server cannot write
-        std::string refusal{}; ///< the test keeps failing for another cause, such as a missing privilege
+        std::string failure{};  ///< the server cannot write
+        std::string refusal{};  ///< the test keeps failing for another cause, such as a missing privilege
         bool forbidden = false; ///< that cause is a missing privilege, or a server without temporary tables
     };
 

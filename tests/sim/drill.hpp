@@ -50,8 +50,8 @@ inline const std::string hooks =
 inline const std::string automatic = follow + "failover: {mode: automatic, after: 0s}\n" + hooks;
 inline const std::string by_approval = follow + "failover: approval\n" + hooks;
 /// The check `db` for a service that does not follow the primary.
-inline const std::string any_role =
-    "{name: any-role, type: postgres, port: 5432, user: fairway, dbname: postgres, max_lag: 10s, role: any}\n";
+inline const std::string any_role = "{name: any-role, type: postgres, port: 5432, user: fairway, dbname: "
+                                    "postgres, max_lag: 10s, role: any}\n";
 /// No database.
 inline const std::string weighted = "policy: weighted\napplication: web\n";
 inline std::string ordered(const std::string& order) {

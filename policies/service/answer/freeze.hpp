@@ -11,7 +11,8 @@ struct FreezeState {
     /// if this node has not seen the freeze begin (L27).
     std::uint64_t order = 1;
     bool thawed = false; ///< An operator acts under the freeze, for one turn.
-    /// Whether the outage of the service's datacenter has begun under a freeze. It is unset without an outage.
+    /// Whether the outage of the service's datacenter has begun under a freeze. It is unset without an
+    /// outage.
     std::optional<bool> outage_began_frozen{};
 
     void begin(bool in_time) { order = in_time ? 1 : 0; }

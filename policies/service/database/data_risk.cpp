@@ -143,8 +143,7 @@ std::string at_risk(const MemberState& m, const SiteDatabase& database, const Se
     }
     const std::string limit = " (max_lag is " + brief(*database.max_lag) + ")";
     const Duration bound = *database.max_lag + believed_for(m.spec.check->timing); // G2
-    if (m.lag->time > *database.max_lag)
-        return loss_text(standby_name(m, c), m, !fault, c.now) + limit;
+    if (m.lag->time > *database.max_lag) return loss_text(standby_name(m, c), m, !fault, c.now) + limit;
     const std::string or_earlier = m.lag->at_least ? " or earlier" : "";
     // Fairway's own wait does not make the lag unknown.
     const Duration waited = from && site_gone(c, *from) ? failover_delay(s, c) : 0s;
@@ -189,8 +188,7 @@ std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext
     data.each_counted([&](const MemberState& m, const SiteDatabase& database) {
         const auto lag = m.lag ? std::optional(m.lag->time) : std::nullopt;
         if ((limited && !database.max_lag) || (risk && lag <= worst)) return;
-        if (std::string why = at_risk(m, database, s, c); !why.empty())
-            risk = std::move(why), worst = lag;
+        if (std::string why = at_risk(m, database, s, c); !why.empty()) risk = std::move(why), worst = lag;
     });
     return risk;
 }

@@ -338,7 +338,8 @@ const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceConte
                          c.votes->peers[held.node].announced.has_value();
     const bool stuck = (w.waits() || may_not) && holder <= Ability::asks && own > Ability::asks;
     if ((!c.votes->orphaned(held) && !stuck) || !void_reason(w, s, c).empty()) return nullptr;
-    const bool approved = !w.origin.is_automatic() || w.waits() || !std::holds_alternative<phase::Unfenced>(w.phase);
+    const bool approved =
+        !w.origin.is_automatic() || w.waits() || !std::holds_alternative<phase::Unfenced>(w.phase);
     const bool inside = c.votes->cluster.etcd && (c.votes->nodes_in(w.from) & only(c.votes->self())) != 0;
     // Without an etcd the others may not run it. One of them asks an operator, or hands it back to its node.
     if (!c.votes->cluster.etcd && own == Ability::none) {

@@ -108,12 +108,13 @@ std::vector<std::string> steps_ahead(const Switch& s, const Service& service) {
 }
 
 std::optional<std::string> past_return(const Switch& s, bool hook_running, bool forced) {
-    if (hook_running) return "its " + std::string(to_string(s.step())) + " hook has not finished. Wait for it";
+    if (hook_running)
+        return "its " + std::string(to_string(s.step())) + " hook has not finished. Wait for it";
     const bool open = s.waits() || s.step() <= SwitchStep::await_role;
     if (forced && open) return std::nullopt;
     if ((s.fence.begun() || s.promotion_begun()) && open)
         return std::string(s.promotion_begun() ? "its promotion has begun, and may yet complete"
-                                             : "its fence has begun") +
+                                               : "its fence has begun") +
                ". Let it continue, or manually undo what its hooks did (unfence.sh, if the target is still a "
                "standby) and use --abort --force";
     if (s.step() <= SwitchStep::fence) return std::nullopt;

@@ -15,7 +15,8 @@ struct SwitchHistory {
     /// remember_end() writes these two, which hold the next automatic failover back (L15).
     std::optional<Instant> failed_over{}; ///< when the latest automatic failover ended
     bool unproven = false;                ///< the fence was undone, and that site has not served since
-    /// While it is `unproven`: why that switch has ended, and whether the target's application was the reason.
+    /// While it is `unproven`: why that switch has ended, and whether the target's application was the
+    /// reason.
     std::string turned_back{};
     bool target_unhealthy = false;
 

@@ -109,7 +109,8 @@ SwitchRecord record_of(const Switch& s) {
     r.site_lost = s.source != Switch::Source::other;
     r.site_returned = s.source == Switch::Source::returned;
     r.other_target = s.fence.other_target;
-    if (const auto* fencing = std::get_if<phase::Fencing>(&s.phase)) r.stopped_primary = fencing->stopped_primary;
+    if (const auto* fencing = std::get_if<phase::Fencing>(&s.phase))
+        r.stopped_primary = fencing->stopped_primary;
     r.promotion_begun = s.promotion_begun();
     r.unfenced = s.rolled_back() || s.fence.state == Fence::State::undone;
     if (const phase::Undoing* undoing = s.rollback()) {
@@ -141,7 +142,8 @@ std::optional<Switch> switch_of(const SwitchRecord& record) {
     copy_common(record, s);
     s.target_is_fixed = !s.origin.is_automatic();
     s.go_to(*step, record.promotion_begun);
-    if (auto* fencing = std::get_if<phase::Fencing>(&s.phase)) fencing->stopped_primary = record.stopped_primary;
+    if (auto* fencing = std::get_if<phase::Fencing>(&s.phase))
+        fencing->stopped_primary = record.stopped_primary;
     s.resumed_at = step_named(record.resume).value_or(SwitchStep::prepare);
     if (waits) s.wait = wait_of(record);
     if (record.no_loss) s.loss.proof = record.by_positions ? Proof::positions : Proof::hooks;

@@ -126,7 +126,8 @@ bool is_unobserved_too_long(const Switch& w, const ServiceState& s, const Servic
             if (!database.max_lag) return;
             const Duration allowed_loss = *database.max_lag + believed_for(standby.spec.check->timing);
             const Instant since = std::max(observed, end_of_hooks(w, c));
-            too_long |= silence(c, *from, since) > allowed_loss + detection_time(c, *from) + failover_delay(s, c);
+            too_long |=
+                silence(c, *from, since) > allowed_loss + detection_time(c, *from) + failover_delay(s, c);
         });
     return too_long;
 }

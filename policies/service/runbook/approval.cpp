@@ -16,7 +16,8 @@ void accept_blockers(Switch& s, const SwitchFacts& facts, Accepted flags) {
         const bool shown = b.hold == Blocker::Hold::asks || b.flag != Blocker::Flag::none ||
                            (s.wait && s.wait->cause == Wait::Cause::blocker && s.wait->blocker == b.waiver());
         if (!named || !shown) continue;
-        if (b.id == data_at_risk && s.origin.cause == SwitchCause::requested_failover) s.loss.proof = Proof::none;
+        if (b.id == data_at_risk && s.origin.cause == SwitchCause::requested_failover)
+            s.loss.proof = Proof::none;
         if (!b.accepted) s.waivers.insert(b.waiver());
     }
     if (two_primaries) accept_two_primaries(s);

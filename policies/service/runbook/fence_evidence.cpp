@@ -40,7 +40,8 @@ bool is_reversible(const Switch& w, const ServiceContext& c) {
 
 bool misses_last_writes(const Switch& w, const ServiceState& s, const ServiceContext& c) {
     const auto from = c.endpoint_in(w.from), to = c.endpoint_in(w.to);
-    if (w.source != Switch::Source::returned || !w.fence.done() || w.fence.delivered || !from || !to) return false;
+    if (w.source != Switch::Source::returned || !w.fence.done() || w.fence.delivered || !from || !to)
+        return false;
     bool misses = false;
     site_data(s, c, *to).each_counted([&](const MemberState& m, const SiteDatabase& database) {
         if (m.synchronous || !database.max_lag) return;
@@ -57,7 +58,8 @@ bool is_loss_settled(const Switch& w, const ServiceState& s, const ServiceContex
     if (!to || !stands || !w.fence.powered_off || w.no_loss()) return false;
     bool went_back = false;
     site_data(s, c, *to).each_counted([&](const MemberState& m, const SiteDatabase&) {
-        went_back |= m.replication->went_back >= c.now.at(w.started) && m.position < m.replication->went_back_from;
+        went_back |=
+            m.replication->went_back >= c.now.at(w.started) && m.position < m.replication->went_back_from;
     });
     return !went_back;
 }

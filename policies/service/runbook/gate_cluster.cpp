@@ -31,8 +31,8 @@ void Gate::check_sole_runner() {
 /// The peer cannot have promoted by itself during a switch that this process has begun, and a
 /// rollback restores the primary that the peer knows (L30).
 bool Gate::undoes_own_fence() const {
-    return c_.votes && c_.votes->is_pair() && c_.now.at(w_.started) >= s_.born &&
-           c_.votes->informed && !other_sole_runner(c_, w_.to);
+    return c_.votes && c_.votes->is_pair() && c_.now.at(w_.started) >= s_.born && c_.votes->informed &&
+           !other_sole_runner(c_, w_.to);
 }
 
 /// In a pair only the peer's record shows that a switch is current. A failover with the permission to act

@@ -64,15 +64,16 @@ void Gate::check_data() {
     // A planned switch proves by positions that nothing is lost. A failover may be approved with a loss.
     // Without a fence hook the primary goes on writing until an operator stops it.
     const bool by_hand = w_.step() == SwitchStep::promote && !w_.fence.begun();
-    const bool proves =
-        w_.by_positions() && !by_hand && (w_.origin.cause != SwitchCause::requested_failover || w_.fence.begun());
+    const bool proves = w_.by_positions() && !by_hand &&
+                        (w_.origin.cause != SwitchCause::requested_failover || w_.fence.begun());
     // What was judged stays judged but for a lag that has grown: a dead primary cannot be sampled again.
     if (!to_ || proves || (w_.loss.judged && !lag_exceeds(s_, c_, *to_))) return;
     if (is_loss_settled(w_, s_, c_)) return;
     auto risk = rpo_guard(s_, c_, *to_);
     if (!risk) return;
     const auto lag = lag_of(s_, c_, *to_);
-    add(data_at_risk, asks, std::move(*risk)).accepted &= !w_.loss.shown_lag || !lag || *lag <= 2 * *w_.loss.shown_lag;
+    add(data_at_risk, asks, std::move(*risk)).accepted &=
+        !w_.loss.shown_lag || !lag || *lag <= 2 * *w_.loss.shown_lag;
 }
 
 void Gate::add_unobserved_writes() {
@@ -80,8 +81,8 @@ void Gate::add_unobserved_writes() {
         add_if(unobserved_writes, asks, policies::unobserved_writes(s_, c_, *to_));
 }
 
-/// The primary may go on writing until it is fenced, and an operator may start it again after a page. An operator
-/// who requests a failover has decided.
+/// The primary may go on writing until it is fenced, and an operator may start it again after a page. An
+/// operator who requests a failover has decided.
 void Gate::check_silence() {
     const bool is_stopped = w_.fence.done() && !(w_.waits() && w_.awaits_promotion());
     const bool is_decided = w_.no_loss() || (w_.origin.requested() && !w_.fence.done());

@@ -35,7 +35,8 @@ void Gate::check_start() {
     if (const auto window = policies::hold_window(c_.model.rules, c_.now.wall, Held::failover))
         add(Blocker::Id::hold_window, asks, window->text()).due = c_.now.at(window->until);
     if (s_.freeze.outage_began_frozen == true)
-        add(needs_approval, asks, "the outage in " + w_.from + " began under a freeze, so it may be planned work");
+        add(needs_approval, asks,
+            "the outage in " + w_.from + " began under a freeze, so it may be planned work");
     if (follows()) check_earlier_failovers();
     if (e_.assumed) return check_readiness();
     check_frozen_followers();
@@ -93,8 +94,8 @@ void Gate::check_earlier_failovers() {
     }
 }
 
-/// The same approval would stop the primary, and turn back, once more. The application in the target passes again
-/// by now, so only this blocker offers the option that completes the switch.
+/// The same approval would stop the primary, and turn back, once more. The application in the target passes
+/// again by now, so only this blocker offers the option that completes the switch.
 void Gate::check_turn_back() {
     for (const ServiceState* initiator : initiators_of(s_, c_)) {
         const SwitchHistory& history = initiator->history;

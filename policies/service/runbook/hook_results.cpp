@@ -71,11 +71,13 @@ class HookOutcome {
         if (promotes()) s_.promote_error.clear();
         for (const std::string& warning : result_.warnings)
             if (std::ranges::count(s_.warnings, warning) == 0) s_.warnings.push_back(warning);
-        add_to_trail(s_, facts_.node, hook_name() + (result_.ok ? "succeeded" : "failed: " + as_clause(result_)),
+        add_to_trail(s_, facts_.node,
+                     hook_name() + (result_.ok ? "succeeded" : "failed: " + as_clause(result_)),
                      facts_.now.wall);
         if (step_ != SwitchStep::fence) return;
         s_.fence = fence_after(s_.fence, result_, facts_.now.wall);
-        if (result_.stopped_primary && s_.source == Switch::Source::lost) s_.source = Switch::Source::returned;
+        if (result_.stopped_primary && s_.source == Switch::Source::lost)
+            s_.source = Switch::Source::returned;
         s_.go_to(step_);
     }
 
@@ -108,19 +110,22 @@ class HookOutcome {
         if (result_.lost || !can_roll_back(s_, facts_.service)) return ask_operator(std::move(what));
         writer_.turn_back({std::move(what)});
         if (follows_unended)
-            writer_.wait(SwitchStep::unfence, {.text = "an earlier run of the promote hook may yet complete"});
+            writer_.wait(SwitchStep::unfence,
+                         {.text = "an earlier run of the promote hook may yet complete"});
     }
 
     void fail_failover(std::string what) {
         if (step_ == SwitchStep::unfence) { // the last row of L17a
             const bool owes_fence = !s_.fence.done() && !s_.fence.skipped();
-            return writer_.wait(owes_fence ? SwitchStep::fence : SwitchStep::promote, {.text = std::move(what)});
+            return writer_.wait(owes_fence ? SwitchStep::fence : SwitchStep::promote,
+                                {.text = std::move(what)});
         }
         const bool has_stopped_primary = step_ == SwitchStep::fence && s_.fence.failed() && !result_.lost &&
                                          result_.stopped_primary && facts_.service.follows_primary();
         if (has_stopped_primary && s_.accepts_two_primaries()) {
             s_.fence.skip();
-            writer_.enter(SwitchStep::promote, "the failed fence is skipped, because two primaries are accepted");
+            writer_.enter(SwitchStep::promote,
+                          "the failed fence is skipped, because two primaries are accepted");
         } else if (has_stopped_primary && !s_.fence.powered_off && can_roll_back(s_, facts_.service)) {
             s_.phase = phase::Fencing{.stopped_primary = true};
             s_.step_since = facts_.now.wall;

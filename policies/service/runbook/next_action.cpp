@@ -46,9 +46,10 @@ End end_without_target(const Switch& s) {
 }
 
 End replaced_by_failover(const Switch& s) {
-    return {given_up, "the primary in " + s.from +
-                          " has failed, so a switchover without data loss is not possible. The failover rules "
-                          "apply instead"};
+    return {given_up,
+            "the primary in " + s.from +
+                " has failed, so a switchover without data loss is not possible. The failover rules "
+                "apply instead"};
 }
 
 // ---- the gate
@@ -156,9 +157,9 @@ SwitchAction follow_table(GateStep next, const Switch& s, const SwitchFacts& f) 
     const std::optional<Blocker> refusal = refusal_in(forward, s, f);
     if (f.reversible && (refusal || f.misses_writes) && !has_failed(s, SwitchStep::unfence)) {
         phase::Undoing undoing{.why = refusal ? refusal->text
-                                       : s.from + " was only unreachable, and the database in " + s.to +
-                                             " may lack its last writes",
-                        .target_unhealthy = refusal && refusal->id == BlockerId::target_unhealthy};
+                                              : s.from + " was only unreachable, and the database in " +
+                                                    s.to + " may lack its last writes",
+                               .target_unhealthy = refusal && refusal->id == BlockerId::target_unhealthy};
         if (auto back = turn_back(std::move(undoing), s, f)) return *back;
     }
     if (has_failed(s)) return Hold{};
@@ -179,8 +180,8 @@ SwitchAction follow_table(GateStep next, const Switch& s, const SwitchFacts& f) 
 
 // ---- the phases
 
-/// The primary of a switchover has failed before any hook touched it. Without a fence hook an operator stops it
-/// on purpose before the promotion.
+/// The primary of a switchover has failed before any hook touched it. Without a fence hook an operator stops
+/// it on purpose before the promotion.
 bool has_lost_primary(const Switch& s, const SwitchFacts& f) {
     const auto* phase = std::get_if<phase::Unfenced>(&s.phase);
     return phase && phase->next != SwitchStep::promote && s.no_loss() && f.source_failed;
@@ -203,7 +204,8 @@ SwitchAction decide(const phase::Fencing& phase, const Switch& s, const SwitchFa
     if (auto early = before_table(s, f)) return *early;
     if (phase.stopped_primary)
         return turn_back({s.fence.failure}, s, f)
-            .value_or(Ask{SwitchStep::fence, {Wait::Cause::hook_failed, s.fence.failure, {}, std::string(f.node)}});
+            .value_or(
+                Ask{SwitchStep::fence, {Wait::Cause::hook_failed, s.fence.failure, {}, std::string(f.node)}});
     // The gate does not ask for the reason of a switch that waits.
     const bool may_resume =
         s.waits_for(Wait::Cause::blocker) && s.wait->blocker.id != BlockerId::reason_unconfirmed;
@@ -252,8 +254,9 @@ SwitchAction decide(const phase::Promoting&, const Switch& s, const SwitchFacts&
 SwitchAction await_role(const Switch& s, const SwitchFacts& f) {
     if (f.role_arrived && f.starting) return Hold{};
     if (f.role_arrived)
-        return Proceed{SwitchStep::after_failover, f.service.stateful ? "the database in " + s.to + " is primary"
-                                                                      : "traffic moves to " + s.to};
+        return Proceed{SwitchStep::after_failover, f.service.stateful
+                                                       ? "the database in " + s.to + " is primary"
+                                                       : "traffic moves to " + s.to};
     const Duration limit = f.service.no_primary_hold;
     std::string why = "the database in " + s.to + " did not become primary within " + brief(limit);
     if (f.source_claims) return after(limit, s, f, End{not_moved, std::move(why)});
@@ -266,7 +269,8 @@ SwitchAction decide(const phase::Moved& phase, const Switch& s, const SwitchFact
     if (f.held || s.waits()) return keep_waiting(s, f);
     // Earlier answers live for the short TTL, or for the rest of the long one. The second is for the store,
     // which is written before the move is published.
-    const Duration cached = std::max<Duration>(f.service.ttl.min + 1s, s.announced - (s.step_since - s.started));
+    const Duration cached =
+        std::max<Duration>(f.service.ttl.min + 1s, s.announced - (s.step_since - s.started));
     switch (phase.next) {
     case SwitchStep::await_role: return await_role(s, f);
     case SwitchStep::after_failover: return take_step(s, f);
@@ -278,11 +282,13 @@ SwitchAction decide(const phase::Moved& phase, const Switch& s, const SwitchFact
     }
 }
 
-/// The target has become the primary. An interrupted `promote` may have more to do, such as letting it commit.
+/// The target has become the primary. An interrupted `promote` may have more to do, such as letting it
+/// commit.
 SwitchAction complete_promotion(const Switch& s, const SwitchFacts& f) {
     const bool is_interrupted = s.promotion_begun() && !s.waits() && !f.held && !f.target_failed;
     if (!is_interrupted || is_direct(s, f.service) || !f.service.hooks.contains(Hook::Step::promote))
-        return Proceed{SwitchStep::await_role, "the database in " + s.to + " has become primary by other means"};
+        return Proceed{SwitchStep::await_role,
+                       "the database in " + s.to + " has become primary by other means"};
     if (s.step() != SwitchStep::promote)
         return Proceed{SwitchStep::promote, "the database in " + s.to + " is primary"};
     Blockers all = f.gate(GateStep::after_failover);

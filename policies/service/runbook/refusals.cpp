@@ -225,9 +225,11 @@ std::string refusal_of(const Abort& a, const ServiceState& s, const ServiceConte
     if (const auto why = rolls_back ? std::nullopt : past_return(w, s.running.hook_running(), a.force))
         return "switch " + w.id + " cannot be aborted: " + *why;
     const bool restarts_primary = rolls_back && c.service.follows_primary();
-    if (w.origin.requested() || s.frozen || restarts_primary || !runbook_view(s, c, claims_of(s, c)).cause_holds)
+    if (w.origin.requested() || s.frozen || restarts_primary ||
+        !runbook_view(s, c, claims_of(s, c)).cause_holds)
         return {};
-    return "switch " + w.id + " would restart at once, because its cause persists: " + as_sentence(w.origin.reason) +
+    return "switch " + w.id +
+           " would restart at once, because its cause persists: " + as_sentence(w.origin.reason) +
            (w.waits() ? " It does nothing without your approval." : "") +
            " To abort it, freeze the service, then use --abort --while-frozen: fairwayctl freeze --service " +
            c.service.title();

@@ -118,7 +118,8 @@ class Stage {
     /// What keeps a switch to `to` from beginning by itself.
     Blockers at_start(SwitchCause cause, EndpointIndex to, const std::string& unproved = {}) {
         const auto from = seat(s_, c_);
-        const Switch draft{.origin = {cause}, .from = from ? c_.datacenter(*from) : "", .to = c_.datacenter(to)};
+        const Switch draft{
+            .origin = {cause}, .from = from ? c_.datacenter(*from) : "", .to = c_.datacenter(to)};
         Blockers all = blockers(GateStep::start, draft, {s_, c_, claims_, unproved});
         await(all);
         return all;
@@ -149,7 +150,8 @@ class Stage {
     void replace_lost_target() {
         const Switch& w = *d_.running;
         const auto to = c_.endpoint_in(w.to);
-        if (!to || w.target_is_fixed || !w.holds_primary() || d_.hook_running || !c_.service.follows_primary())
+        if (!to || w.target_is_fixed || !w.holds_primary() || d_.hook_running ||
+            !c_.service.follows_primary())
             return;
         if (!target_down(c_, *to) && !s_.endpoints[*to].excluded) return;
         const auto other = best_standby(s_, c_);
@@ -183,11 +185,11 @@ class Stage {
     void void_old_fence(WallTime until) {
         Switch& w = *d_.running;
         if (!w.awaits_promotion() || w.fence.powered_off || !can_roll_back(w, c_.service)) return;
-        if (until - w.fence.ended >= undo_delay(w))
-            d_.durable |= !std::exchange(w.fence.voided, true);
+        if (until - w.fence.ended >= undo_delay(w)) d_.durable |= !std::exchange(w.fence.voided, true);
     }
 
-    /// A restart forgets the lag and relies on `AllowedLoss::judged`, so that must not outlast a lag above `max_lag`.
+    /// A restart forgets the lag and relies on `AllowedLoss::judged`, so that must not outlast a lag above
+    /// `max_lag`.
     void review_lag() {
         Switch& w = *d_.running;
         const auto to = c_.endpoint_in(w.to);
@@ -346,7 +348,8 @@ class Stage {
     void end_outdated_request() {
         if (!waits()) return;
         const Switch& w = *d_.running;
-        const bool untouched = w.origin.requested() && w.no_loss() && !w.fence.begun() && !w.promotion_begun();
+        const bool untouched =
+            w.origin.requested() && w.no_loss() && !w.fence.begun() && !w.promotion_begun();
         if (!untouched || w.rollback() || w.wait->blocker.id != BlockerId::data_at_risk) return;
         if (is_still_blocked()) return due(c_.now.mono + 1s); // A falling lag brings no turn.
         end_waiting(w.to + " has caught up. Nothing was fenced, so request the switch again");
@@ -467,8 +470,8 @@ class Stage {
         d_.hook_running = false;
         d_.durable = true;
         const Switch& running = *d_.running;
-        std::string text =
-            wait.empty() ? running.origin.reason : waiting_text(running, danger_of(s_, c_, running, claims_)).text();
+        std::string text = wait.empty() ? running.origin.reason
+                                        : waiting_text(running, danger_of(s_, c_, running, claims_)).text();
         if (const std::string away = unreached_nodes_text(c_); wait.empty() && !away.empty())
             text = as_sentence(text) + " " + as_sentence(away);
         auto& said = d_.notes.say(c_, wait.empty() ? Change::switch_started : Change::switch_waiting,
@@ -529,8 +532,8 @@ class Stage {
             if (to && s_.latch.active != to && (hooked || !target_failed(s_, c_, *to))) {
                 d_.to = to;
                 d_.binds = !by_itself(w) || w.fence.begun() || w.promotion_begun() || is_backed(s_, c_, *to);
-                d_.why =
-                    "a switch has moved it to " + d_.running->to + ". " + as_sentence(d_.running->origin.reason);
+                d_.why = "a switch has moved it to " + d_.running->to + ". " +
+                         as_sentence(d_.running->origin.reason);
             }
         }
         if (!step.ended) {

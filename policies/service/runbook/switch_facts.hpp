@@ -34,7 +34,7 @@ struct SwitchFacts {
     bool other_target = false;   ///< It can be moved to a third datacenter instead.
     bool role_arrived = false;   ///< The target has the primary, or there is none to wait for.
     bool role_elsewhere = false; ///< A third datacenter has it.
-    bool starting = false;       ///< An answer has yet to move: that of a cold target (L16a), or a frozen one.
+    bool starting = false; ///< An answer has yet to move: that of a cold target (L16a), or a frozen one.
     std::optional<Duration> lag{};
 };
 

@@ -77,8 +77,8 @@ bool is_tolerated(const Switch& w, const ServiceContext& c, EndpointIndex to) {
     return (offered || accepted) && !target_down(c, to);
 }
 
-/// During the promotion the application may fail for lack of a primary, and the copy of a cold standby because it
-/// is being promoted. A pair keeps the switch until the result of the promotion is known (L30).
+/// During the promotion the application may fail for lack of a primary, and the copy of a cold standby
+/// because it is being promoted. A pair keeps the switch until the result of the promotion is known (L30).
 bool has_lost_target(const Switch& w, const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     if (!target_failed(s, c, to)) return false;
     if (!c.service.follows_primary()) return true;
@@ -153,7 +153,8 @@ std::optional<bool> application_stays_down(const Switch& running, const ServiceS
     if (!claims[e].fresh) // worse, once that is known
         return claims[e].judged ? std::optional(true) : std::nullopt;
     if (by_itself(running)) return s.site.application_down.has_value(); // an answer about us is none
-    const bool fails = running.origin.approved ? application_fails(c, e) : application_justifies_failover(c, e);
+    const bool fails =
+        running.origin.approved ? application_fails(c, e) : application_justifies_failover(c, e);
     return fails || group_fails(s.endpoints[e]);
 }
 

@@ -20,7 +20,9 @@ bool is_serving(const ServiceState& s, const ServiceContext& c);
 bool responds_without_role(const ServiceContext& c, EndpointIndex e);
 
 /// No operator has asked for the switch or approved it, and it does not wait for one.
-inline bool by_itself(const Switch& running) { return running.origin.operator_name.empty() && !running.waits(); }
+inline bool by_itself(const Switch& running) {
+    return running.origin.operator_name.empty() && !running.waits();
+}
 
 /// A switch that is requested now is a planned one: the primary in `from` has not failed. `failover` is the
 /// way to leave a datacenter whose application fails at once, so for it the application counts, too.

@@ -93,7 +93,8 @@ void SwitchWriter::end(const action::End& how) {
     using enum action::End::Result;
     const Severity unfinished = s_.fence.begun() ? Severity::critical : Severity::info;
     if (how.result == fell_short || how.result == not_moved)
-        log(Change::switch_failed, how.result == fell_short ? Severity::warning : Severity::critical, how.why);
+        log(Change::switch_failed, how.result == fell_short ? Severity::warning : Severity::critical,
+            how.why);
     if (how.result == moved) log(Change::switch_done, Severity::info, how.why);
     else if (how.result == rolled_back) log(Change::switch_obsolete, Severity::warning, how.why);
     else

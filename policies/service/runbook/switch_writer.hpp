@@ -1,4 +1,5 @@
-// The changes of a switch, each with its log entry. Only advance.cpp, hook_results.cpp and approval.cpp use it.
+// The changes of a switch, each with its log entry. Only advance.cpp, hook_results.cpp and approval.cpp use
+// it.
 #pragma once
 
 #include "policies/service/runbook/next_action.hpp"

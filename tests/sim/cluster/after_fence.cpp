@@ -32,8 +32,9 @@ policies::CommandResult approve(ThreeLocations& s) {
 } // namespace
 
 TEST_CASE("G10: an outage of the uplink ends with a primary, whatever the power switch") {
-    for (const ShippedFence& fence : {ShippedFence{}, ShippedFence{.power_off_takes = 15s},
-                                      ShippedFence{.power_off_takes = 50s}, ShippedFence{.shares_uplink = true}})
+    for (const ShippedFence& fence :
+         {ShippedFence{}, ShippedFence{.power_off_takes = 15s}, ShippedFence{.power_off_takes = 50s},
+          ShippedFence{.shares_uplink = true}})
         for (const Duration lasts : {30s, 35s, 40s, 60s, 80s}) {
             ThreeLocations s(after_30s, fence);
             s.interrupt(lasts);

@@ -11,8 +11,9 @@ using namespace std::chrono_literals;
 namespace {
 
 const std::string with_preflight =
-    follow + "failover: {mode: automatic, after: 0s}\nhooks: {preflight: {exec: [/srv/preflight], timeout: 10m}, "
-             "fence: {exec: [/srv/fence], timeout: 300s}, promote: {exec: [/srv/promote]}}\n";
+    follow +
+    "failover: {mode: automatic, after: 0s}\nhooks: {preflight: {exec: [/srv/preflight], timeout: 10m}, "
+    "fence: {exec: [/srv/fence], timeout: 300s}, promote: {exec: [/srv/promote]}}\n";
 const std::string one_service = sites(2, {{"shop", with_preflight}}, with_references);
 const std::vector<Stands> two_nodes{{"ns1", "east"}, {"ns2", "west"}};
 const std::vector<Stands> three_nodes{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};

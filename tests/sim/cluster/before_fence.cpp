@@ -38,9 +38,10 @@ TEST_CASE("L15: the offered command starts the failover before failover.after") 
 }
 
 TEST_CASE("L15: the services of a database use the longest failover.after") {
-    ThreeLocations s({},
-                     sites(2, {{"api", shipped_service("automatic")}, {"shop", shipped_service("{mode: automatic, after: 30s}")}},
-                           with_references));
+    ThreeLocations s({}, sites(2,
+                               {{"api", shipped_service("automatic")},
+                                {"shop", shipped_service("{mode: automatic, after: 30s}")}},
+                               with_references));
     s.kill("east");
     s.pager.runs(28s);
     CHECK(s.runbook().text() == "");

@@ -10,9 +10,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const std::string all_hooks =
-    follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence]}, unfence: {exec: [/srv/unfence]}, "
-             "promote: {exec: [/srv/promote, \"it's\"]}, rejoin: {exec: [/srv/rejoin]}}\n";
+const std::string all_hooks = follow +
+                              "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence]}, "
+                              "unfence: {exec: [/srv/unfence]}, "
+                              "promote: {exec: [/srv/promote, \"it's\"]}, rejoin: {exec: [/srv/rejoin]}}\n";
 const Program late_failure{.failure = "exit status 1: no worker responds", .fails_late = true};
 
 } // namespace

@@ -11,7 +11,8 @@ namespace {
 
 const std::vector<Stands> paging_nodes{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
 const std::string with_rejoin =
-    follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: "
+    follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], timeout: 10s}, "
+             "promote: {exec: "
              "[/srv/promote], timeout: 30s}, rejoin: {exec: [/srv/rejoin], timeout: 30s}}\n";
 
 struct OnCallCluster {

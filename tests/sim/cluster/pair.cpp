@@ -261,8 +261,9 @@ TEST_CASE("L30: a switchover without the peer needs approval, or continues when 
 TEST_CASE("L30: without a required fence a pair is never ready, and a partition promotes nothing") {
     std::string service = pair_service;
     service.replace(service.find("timeout: 10s"), 12, "required: false");
-    ClusterStory s{
-        sites(2, {{"shop", service}}, with_references + unsafe_file), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    ClusterStory s{sites(2, {{"shop", service}}, with_references + unsafe_file),
+                   {{"ns1", "east"}, {"ns2", "west"}},
+                   as_pair};
     s.runs(1min);
     CHECK(mentions(s.report("ns1").services[0].automatic_off, "needs approval"));
     s.cut("east", "west");

@@ -80,8 +80,8 @@ TEST_CASE("L18, L28: the old primary is brought back, though the node that was t
         "[/srv/promote], timeout: 30s}, rejoin: {exec: [/srv/rejoin], timeout: 30s}}\n";
     for (const bool returns : {false, true}) {
         CAPTURE(returns);
-        ClusterStory s{sites(3, {{"shop", follow + "failover: {mode: automatic, after: 0s}\n" + rejoins}}), three_nodes,
-                       with_etcd};
+        ClusterStory s{sites(3, {{"shop", follow + "failover: {mode: automatic, after: 0s}\n" + rejoins}}),
+                       three_nodes, with_etcd};
         s.runs(1min);
         s.kill("east");
         s.runs(1min);
@@ -275,9 +275,8 @@ TEST_CASE("L28: name servers that are upgraded one after the other run a failove
 
 TEST_CASE("G6: failover is not ready while one node would not follow it, and still starts") {
     using fairway::policies::Override, fairway::policies::SetOverride;
-    const std::string keys =
-        follow +
-        "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}}\n";
+    const std::string keys = follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: "
+                                      "[/srv/fence]}, promote: {exec: [/srv/promote]}}\n";
     const std::vector<Stands> three{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
     ClusterStory s{sites(3, {{"shop", keys}}), three, with_etcd};
     s.runs(1min);
@@ -299,8 +298,9 @@ TEST_CASE("G6: failover is not ready while one node would not follow it, and sti
 
 TEST_CASE("L28: a failed or lost rejoin is an alarm on every node, and any node runs it again") {
     const std::vector<Stands> three{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
-    const std::string keys = follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence]}, "
-                                      "promote: {exec: [/srv/promote]}, rejoin: {exec: [/srv/rejoin]}}\n";
+    const std::string keys = follow +
+                             "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence]}, "
+                             "promote: {exec: [/srv/promote]}, rejoin: {exec: [/srv/rejoin]}}\n";
     const std::string name = "shop.gtm.example.com";
     ClusterStory s{sites(3, {{"shop", keys}}), three, with_etcd};
     const auto has_alarm = [&](const std::string& node) {

@@ -8,8 +8,8 @@ using namespace std::chrono_literals;
 namespace {
 
 const std::string all_sites = "east west eu";
-const std::string by_order =
-    "policy: {type: active_passive, order: [east, west, eu]}, failover: {mode: automatic, after: 0s}, failback: auto";
+const std::string by_order = "policy: {type: active_passive, order: [east, west, eu]}, failover: {mode: "
+                             "automatic, after: 0s}, failback: auto";
 
 /// Runs the scenario on a lone server, a pair and a cluster.
 void on_each_installation(StoreSetup setup, const std::function<void(StoreStory&)>& scenario) {

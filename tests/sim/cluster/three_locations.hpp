@@ -7,7 +7,8 @@
 namespace fairway::sim {
 
 inline std::string shipped_service(const std::string& failover) {
-    return follow + "failover: " + (failover == "automatic" ? "{mode: automatic, after: 0s}" : failover) + "\n" +
+    return follow + "failover: " + (failover == "automatic" ? "{mode: automatic, after: 0s}" : failover) +
+           "\n" +
            "hooks: {fence: {exec: [/srv/fence], timeout: 60s}, promote: {exec: [/srv/promote], timeout: "
            "30s}, "
            "unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin], timeout: 2m}}\n";

@@ -7,7 +7,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-std::string runbook_with(const std::string& more, const std::string& failover = "{mode: automatic, after: 0s}") {
+std::string runbook_with(const std::string& more,
+                         const std::string& failover = "{mode: automatic, after: 0s}") {
     return follow + "failover: " + failover +
            "\nno_primary_hold: 20s\nhooks: {fence: {exec: [/srv/fence]}, " +
            "promote: {exec: [/srv/promote]}" + more + "}\n";

@@ -94,7 +94,8 @@ class Deployer {
 TEST_CASE("random worlds that delete, recreate and drain objects send no client to the standby") {
     const std::vector<std::string> kinds{latched_database,
                                          latched_database + hooks,
-                                         ordered("east, west") + "stateful: " + any_role + "failover: automatic\n" + hooks,
+                                         ordered("east, west") + "stateful: " + any_role +
+                                             "failover: automatic\n" + hooks,
                                          ordered("east, west") + "failover: approval\n",
                                          by_approval,
                                          automatic};

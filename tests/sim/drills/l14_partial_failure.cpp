@@ -33,8 +33,12 @@ TEST_CASE("L14: where failover is automatic and the fence required, the runbook 
 
 TEST_CASE("L14: automatic without a required fence moves nothing by itself") {
     Drill s{sites(
-        2, {{"shop", follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], required: false}, "
-                              "promote: {exec: [/srv/promote]}}\n"}}, unsafe_file)};
+        2,
+        {{"shop",
+          follow +
+              "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], required: false}, "
+              "promote: {exec: [/srv/promote]}}\n"}},
+        unsafe_file)};
     s.runs(1min);
     auto fault = s.application("east", saying::status(503));
     s.runs(1h);

@@ -36,7 +36,8 @@ struct Reporting : Drill {
         : Drill(with_reports +
                 "    policy: {type: active_passive, follow: primary}\n    application: web\n    stateful: "
                 "says\n"
-                "    failover: {mode: automatic, after: 0s}\n    hooks: {fence: {exec: [/srv/fence]}, promote: {exec: "
+                "    failover: {mode: automatic, after: 0s}\n    hooks: {fence: {exec: [/srv/fence]}, "
+                "promote: {exec: "
                 "[/srv/promote]}}\n" +
                 more + "    endpoints: {east: {addresses: [10.1.0.1]}, west: {addresses: [10.2.0.1]}}\n") {
         start();
@@ -180,7 +181,8 @@ TEST_CASE(
 }
 
 TEST_CASE("L15: a service that keeps its place has the same patience before its runbook touches data") {
-    const std::string keeps = ordered("east, west") + "stateful: " + any_role + "failover: automatic\n" + hooks;
+    const std::string keeps =
+        ordered("east, west") + "stateful: " + any_role + "failover: automatic\n" + hooks;
     Drill s{sites(2, {{"shop", keeps}})};
     s.runs(1min);
     const auto begun = s.now();

@@ -16,7 +16,8 @@ struct Volumes : Drill {
         : Drill(with_references +
                 "datacenters: {east: {}, west: {}}\nchecks:\n  web: {type: http, port: 8080}\n"
                 "  copy: {type: redis, max_lag: 10s}\nservices:\n  shop.gtm.example.com:\n"
-                "    policy: {type: active_passive, follow: primary}\n    failover: {mode: automatic, after: 0s}\n    "
+                "    policy: {type: active_passive, follow: primary}\n    failover: {mode: automatic, after: "
+                "0s}\n    "
                 "application: web\n"
                 "    stateful: copy\n    " +
                 hooks + "    endpoints: {east: {addresses: [10.1.0.1]}, west: {addresses: [10.2.0.1]}}\n") {

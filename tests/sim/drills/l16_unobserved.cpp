@@ -123,8 +123,10 @@ TEST_CASE("L16: a database that times out beside a failing application is no sil
 }
 
 TEST_CASE("L16: the time of hooks is no silence, and a name server's downtime after them is") {
-    Drill s{shop(follow + "failover: {mode: automatic, after: 0s}\nhooks: {prepare: {exec: [/srv/prepare], timeout: 2m}, "
-                          "fence: {exec: [/srv/fence], timeout: 1m}, promote: {exec: [/srv/promote]}}\n")};
+    Drill s{
+        shop(follow +
+             "failover: {mode: automatic, after: 0s}\nhooks: {prepare: {exec: [/srv/prepare], timeout: 2m}, "
+             "fence: {exec: [/srv/fence], timeout: 1m}, promote: {exec: [/srv/promote]}}\n")};
     s.program(Hook::Step::prepare).takes = 90s;
     s.program(Hook::Step::fence).takes = 50s;
     s.runs(1min);

@@ -38,7 +38,8 @@ std::string with_checks(std::string yaml) {
                        "  pg: {type: postgres, port: 5433, user: fairway, dbname: postgres}\n");
 }
 
-std::string configured(Checks checks, const std::string& keys = "standby: cold\nfailover: {mode: automatic, after: 0s}",
+std::string configured(Checks checks,
+                       const std::string& keys = "standby: cold\nfailover: {mode: automatic, after: 0s}",
                        int count = 2) {
     return with_checks(
         sites(count, {{"shop", service_with(checks, keys + "\n" + all_hooks)}}, with_references));
@@ -264,7 +265,8 @@ TEST_CASE("L16a: a site rejoins although two checks report its role, and one of 
 
 TEST_CASE("G7: an application that does not start pages, and the service does not move back by itself") {
     for (const Checks checks : both_kinds) {
-        Drill s{configured(checks, "standby: {mode: cold, start_timeout: 2m}\nfailover: {mode: automatic, after: 0s}")};
+        Drill s{configured(
+            checks, "standby: {mode: cold, start_timeout: 2m}\nfailover: {mode: automatic, after: 0s}")};
         Deployment d(s);
         d.starts_within = 1h;
         s.runs(1min);
@@ -288,7 +290,8 @@ TEST_CASE("G7: an application that does not start pages, and the service does no
 }
 
 TEST_CASE("L16a: start_timeout runs from the end of a promote hook that starts the database first") {
-    Drill s{configured(Checks::database, "standby: {mode: cold, start_timeout: 30s}\nfailover: {mode: automatic, after: 0s}")};
+    Drill s{configured(Checks::database,
+                       "standby: {mode: cold, start_timeout: 30s}\nfailover: {mode: automatic, after: 0s}")};
     Deployment d(s);
     d.starts_within = 10min;
     s.program(Hook::Step::promote).takes = 10min;
@@ -460,7 +463,8 @@ TEST_CASE("L16a: a check with `required: false` above its max_lag raises an alar
 TEST_CASE("L16a: a service without hooks follows its database to the cold site when its own checks pass") {
     Drill s{with_checks(
         sites(2,
-              {{"shop", service_with(Checks::volume, "standby: cold\nfailover: {mode: automatic, after: 0s}\n" + all_hooks)},
+              {{"shop", service_with(Checks::volume,
+                                     "standby: cold\nfailover: {mode: automatic, after: 0s}\n" + all_hooks)},
                {"api", service_with(Checks::volume, "standby: cold")}},
               with_references))};
     Deployment d(s);
@@ -475,11 +479,12 @@ TEST_CASE("L16a: what-if moves a service without hooks together with its cold da
     for (const Checks checks : both_kinds)
         for (const std::string mode : {"cold", "backup"}) {
             const std::string standby = "standby: " + mode + "\n";
-            Drill s{with_checks(
-                sites(2,
-                      {{"shop", service_with(checks, standby + "failover: {mode: automatic, after: 0s}\n" + all_hooks)},
-                       {"api", service_with(checks, standby)}},
-                      with_references))};
+            Drill s{with_checks(sites(
+                2,
+                {{"shop",
+                  service_with(checks, standby + "failover: {mode: automatic, after: 0s}\n" + all_hooks)},
+                 {"api", service_with(checks, standby)}},
+                with_references))};
             Deployment d(s);
             s.runs(1min);
             for (const auto& line : what_if(s.engine(), {.lose = {"east"}}, s.clock()).services) {
@@ -502,8 +507,8 @@ TEST_CASE("L16a: checks that fail while a standby is promoted and started open n
             s.runs(1min);
             if (planned) REQUIRE(s.move("shop", "west").accepted);
             else s.kill("east");
-            REQUIRE(s.runs_until([&] { return s.report("shop").running.value_or(Switch{}).promotion_begun(); },
-                                 3min));
+            REQUIRE(s.runs_until(
+                [&] { return s.report("shop").running.value_or(Switch{}).promotion_begun(); }, 3min));
             d.at["west"].copy_fails = true;
             while (s.answers("shop") != "west") {
                 for (const Incident& i : s.report().incidents)
@@ -699,8 +704,8 @@ TEST_CASE("G7: a cold switchover pages by the length of its whole outage, whiche
 }
 
 TEST_CASE("L16a: a node that starts after the promotion waits for the application, as the others do") {
-    ClusterStory s{configured(Checks::database, "standby: cold\nfailover: {mode: automatic, after: 0s}", 3), three_nodes,
-                   with_etcd};
+    ClusterStory s{configured(Checks::database, "standby: cold\nfailover: {mode: automatic, after: 0s}", 3),
+                   three_nodes, with_etcd};
     Deployment d(s, 3);
     s.runs(1min);
     s.stop_node("ns3");

@@ -16,7 +16,8 @@ std::string with_workers(const std::string& in_east, const std::string& role = "
            role +
            "}\n"
            "services:\n  shop.gtm.example.com:\n    policy: {type: active_passive, follow: primary}\n"
-           "    failover: {mode: automatic, after: 0s}\n    application: web\n    stateful: {all: [db, shard]}\n    " +
+           "    failover: {mode: automatic, after: 0s}\n    application: web\n    stateful: {all: [db, "
+           "shard]}\n    " +
            hooks + "    endpoints:\n      east: {addresses: [10.1.0.1], targets: {shard: [" + in_east +
            "]}}\n"
            "      west: {addresses: [10.2.0.1], targets: {shard: [10.2.0.8]}}\n";

@@ -12,7 +12,8 @@ namespace {
 
 const std::string with_rollback =
     follow +
-    "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: "
+    "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: "
+    "{exec: "
     "[/srv/promote], timeout: 10s}, unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin]}}\n";
 
 ClusterStory cluster_with_etcd() {
@@ -176,8 +177,9 @@ TEST_CASE("L17: a switchover that has fenced the primary waits for approval with
 }
 
 TEST_CASE("L28: a switch that waits for the lock of its last hook has moved the service, and asks once") {
-    const std::string steps = "failover: {mode: automatic, after: 0s}\nhooks: {promote: {exec: [/srv/promote], timeout: 10s}, "
-                              "fence: {exec: [/srv/fence], timeout: 10s}, after_failover: {exec: [/srv/after], timeout: 10s}}\n";
+    const std::string steps =
+        "failover: {mode: automatic, after: 0s}\nhooks: {promote: {exec: [/srv/promote], timeout: 10s}, "
+        "fence: {exec: [/srv/fence], timeout: 10s}, after_failover: {exec: [/srv/after], timeout: 10s}}\n";
     ClusterStory s{sites(2, {{"shop", follow + steps}}, with_references),
                    {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "cloud"}},
                    with_etcd};

@@ -65,8 +65,10 @@ TEST_CASE("L17, L18: a promote that fails is not repeated; approved, it is tried
 }
 
 TEST_CASE("L17: a prepare that fails stops the switch before anything is fenced") {
-    Drill s{sites(2, {{"shop", follow + "failover: {mode: automatic, after: 0s}\nhooks: {prepare: {exec: [/srv/scale]}, "
-                                        "fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}}\n"}})};
+    Drill s{sites(
+        2,
+        {{"shop", follow + "failover: {mode: automatic, after: 0s}\nhooks: {prepare: {exec: [/srv/scale]}, "
+                           "fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}}\n"}})};
     s.program(Hook::Step::prepare).failure = "exit status 1: quota";
     auto id = stuck(s);
     CHECK(s.runbook().text() == "prepare west");
@@ -89,8 +91,11 @@ TEST_CASE("a promote that says it worked moves nothing: only the role does") {
 
 TEST_CASE("L18: a fence that is not required may fail without stopping anything") {
     Drill s{sites(
-        2, {{"shop", follow + "failover: {mode: approval, after: 0s}\nhooks: {fence: {exec: [/srv/fence], required: false}, "
-                              "promote: {exec: [/srv/promote]}}\n"}})};
+        2,
+        {{"shop",
+          follow +
+              "failover: {mode: approval, after: 0s}\nhooks: {fence: {exec: [/srv/fence], required: false}, "
+              "promote: {exec: [/srv/promote]}}\n"}})};
     s.program(Hook::Step::fence).failure = "exit status 1";
     s.runs(1min);
     s.kill("east");

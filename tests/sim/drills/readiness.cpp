@@ -12,7 +12,8 @@ using namespace std::chrono_literals;
 namespace {
 
 std::string with_all_hooks() {
-    return follow + "failover: {mode: automatic, after: 0s}\nno_primary_hold: 20s\nhooks: {fence: {exec: [/srv/fence]"
+    return follow +
+           "failover: {mode: automatic, after: 0s}\nno_primary_hold: 20s\nhooks: {fence: {exec: [/srv/fence]"
            "}, promote: {exec: [/srv/promote]}, preflight: {exec: [/srv/preflight]}, rejoin: {exec: "
            "[/srv/rejoin]}, "
            "after_failover: {exec: [/srv/after]}}\n";

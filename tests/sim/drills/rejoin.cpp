@@ -10,10 +10,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const std::string with_rejoin =
-    follow +
-    "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: [/srv/promote], "
-    "timeout: 30s}, rejoin: {exec: [/srv/rejoin], timeout: 60s}}\n";
+const std::string with_rejoin = follow + "failover: {mode: automatic, after: 0s}\nhooks: {fence: {exec: "
+                                         "[/srv/fence], timeout: 10s}, promote: {exec: [/srv/promote], "
+                                         "timeout: 30s}, rejoin: {exec: [/srv/rejoin], timeout: 60s}}\n";
 
 } // namespace
 

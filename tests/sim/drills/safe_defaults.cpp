@@ -12,7 +12,9 @@ namespace {
 
 const std::string by_default = follow + "failover: automatic\n" + hooks;
 
-bool has_fenced(Story& s) { return std::ranges::count(s.runbook().runs(), Hook::Step::fence, &Run::step) > 0; }
+bool has_fenced(Story& s) {
+    return std::ranges::count(s.runbook().runs(), Hook::Step::fence, &Run::step) > 0;
+}
 
 } // namespace
 
@@ -29,7 +31,8 @@ TEST_CASE("L15: without `failover.after`, an interruption of 25 s fences nothing
     CHECK(s.answers("shop") == "west");
 }
 
-TEST_CASE("L15: a written `failover.after` replaces the default for the whole database, also if it is shorter") {
+TEST_CASE(
+    "L15: a written `failover.after` replaces the default for the whole database, also if it is shorter") {
     const std::string other = follow + "failover: {mode: approval, after: 0s}\n";
     Drill s{sites(2, {{"api", other}, {"shop", by_default}}, with_references)};
     s.runs(1min);

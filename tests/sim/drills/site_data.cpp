@@ -29,7 +29,8 @@ std::string layout(const std::string& west, const std::string& stateful = "db",
            more_of_db +
            "}\n  shard: {type: postgres, max_lag: 10s}\n"
            "services:\n  shop.gtm.example.com:\n    policy: {type: active_passive, follow: primary}\n"
-           "    failover: {mode: automatic, after: 0s}\n    no_primary_hold: 20s\n    application: web\n    stateful: " +
+           "    failover: {mode: automatic, after: 0s}\n    no_primary_hold: 20s\n    application: web\n    "
+           "stateful: " +
            stateful +
            "\n    hooks: {fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}, preflight: {exec: "
            "[/srv/preflight]}, "

@@ -172,9 +172,12 @@ policies::CommandResult Trial::command(Server& server, const std::string& text, 
         if (const DrawnService* s = stage.setup.find(title)) before.emplace_back(s, stage.history(*s));
     for (const auto& [s, history] : before)
         if (switches && !aborts)
-            stage.history(*s) = {history.by_hand, stage.now(), true,
+            stage.history(*s) = {history.by_hand,
+                                 stage.now(),
+                                 true,
                                  history.risked || waives_guarantees(order),
-                                 history.accepts_unhealthy || accepts_unhealthy(order), history.abandoned};
+                                 history.accepts_unhealthy || accepts_unhealthy(order),
+                                 history.abandoned};
     const std::set<std::string> steered = stage.steered;
     for (const auto& [s, history] : before)
         for (const DrawnService& other : stage.setup.services)

@@ -88,7 +88,8 @@ bool FenceJudge::is_loss_allowed(const Stop& stop, const DrawnService& s) {
     if (lost == 0s || stop.fence.no_loss) return lost == 0s;
     const auto is_off = [&](const std::string& name) { return stage_.target(name).database->powered_off(); };
     return lost + lag_resolution(stage_.setup) <= max_lag ||
-           (!stop.is_judged_anew && std::ranges::all_of(s.places[stage_.site_of(stop.fence.from)].servers, is_off));
+           (!stop.is_judged_anew &&
+            std::ranges::all_of(s.places[stage_.site_of(stop.fence.from)].servers, is_off));
 }
 
 std::optional<Excuse> FenceJudge::excuse_for(const Stop& stop, const DrawnService& s) {

@@ -124,7 +124,8 @@ void HookJudge::happened(Server& server, const policies::Transition& t) {
     if (t.change != Change::switch_started || !stage_.story.controller(server.name)) return;
     const policies::Report report = stage_.engine(server).report(stage_.story.clock(server.name));
     const auto& running = report_of(report, t.service).running;
-    if (running && !running->origin.requested()) judge_move(t.service, stage_.site_of(running->from), server, what);
+    if (running && !running->origin.requested())
+        judge_move(t.service, stage_.site_of(running->from), server, what);
 }
 
 // ---- hooks
@@ -379,7 +380,8 @@ void HookJudge::audit(Server& server, const policies::Report& report) {
         const std::size_t from = stage_.site_of(r.running->from);
         if (from < stage_.setup.sites && stage_.truth(*s, from).healthy.held_for(stage_.now(), known) &&
             !stage_.history(*s).commanded && stage_.history(*s).by_hand == long_ago)
-            stage_.violated("L15", "a switch of " + s->label + " is left behind: " + r.running->origin.reason);
+            stage_.violated("L15",
+                            "a switch of " + s->label + " is left behind: " + r.running->origin.reason);
     }
 }
 

@@ -34,8 +34,8 @@ Schedule world_with(std::initializer_list<const char*> words, std::vector<Event>
 }
 
 Schedule runbook_world(std::vector<Event> events = {}) {
-    Schedule schedule =
-        world_with({"follow", "mode: automatic, after: 0s", "prepare", "unfence", "rejoin"}, std::move(events));
+    Schedule schedule = world_with({"follow", "mode: automatic, after: 0s", "prepare", "unfence", "rejoin"},
+                                   std::move(events));
     schedule.seed = 2; // With seed 1, each promote hook fails after its effect, and an operator steps in.
     return schedule;
 }

@@ -93,7 +93,8 @@ void Trial::page_operator(const std::string& node, const std::string& service) {
         if (std::ranges::count(stage.running(), &server) == 0) return;
         const std::vector<std::string> offers = offered_commands(stage.report(server), service);
         // The page asks for a check before each of the other options.
-        if (offers.empty() || (accepts_risk(offers.front()) && !offers.front().ends_with("--accept-unhealthy")))
+        if (offers.empty() ||
+            (accepts_risk(offers.front()) && !offers.front().ends_with("--accept-unhealthy")))
             return;
         ++stage.counts["Way out: an operator runs the command of a page"];
         follow_offer(server, offers.front());

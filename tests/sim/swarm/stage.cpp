@@ -266,8 +266,7 @@ void Stage::count_skipped_judges() {
         {probe_errors.ever(), "a database has rejected probes: the bound of G2, and G4 by answers"},
         {hook_faults.ever(), "a hook was faulty: the cause of a hook (G8)"},
         {drills.ever(), "a drill has run: the cause of a hook (G8)"},
-        {any_database([](auto& h) { return h.commanded; }),
-         "an operator has commanded a switch: G2 and G5"},
+        {any_database([](auto& h) { return h.commanded; }), "an operator has commanded a switch: G2 and G5"},
         {any_database([](auto& h) { return h.risked; }), "an operator has accepted a risk: G1 to G4, and G8"},
         {any_database([](auto& h) { return h.by_hand > long_ago; }),
          "a role was changed by hand: G1 to G4, and G8"}};

@@ -119,11 +119,12 @@ TEST_CASE("a url is https, a host and a port") {
     for (const char* url : {"http://ns1:1", "https://ns1", "https://ns1:0", "https://ns1:70000",
                             "https://a/b:1", "ns1:1", "https://user@ns1:1", "https://:1"}) {
         CAPTURE(url);
-        CHECK_FALSE(
-            with("{name: ns1}" + references, std::string("    ns1: {datacenter: east, url: \"") + url + "\"}\n").model);
+        CHECK_FALSE(with("{name: ns1}" + references,
+                         std::string("    ns1: {datacenter: east, url: \"") + url + "\"}\n")
+                        .model);
     }
-    const Loaded v6 =
-        with("{name: ns1}" + references, "    ns1: {datacenter: east, url: \"https://[2001:db8::1]:9555/\"}\n");
+    const Loaded v6 = with("{name: ns1}" + references,
+                           "    ns1: {datacenter: east, url: \"https://[2001:db8::1]:9555/\"}\n");
     INFO(v6.told());
     REQUIRE(v6.model);
     CHECK(v6.model->cluster.nodes[0].host == "2001:db8::1");

@@ -492,7 +492,8 @@ TEST_CASE("a broken configuration gives one precise message at the right place")
         std::string text = row.text;
         const std::string place = take_mark(text);
         // The rows are about errors. unsafe_settings_test.cpp has the other refusals.
-        if (const auto at = text.find("db: {type: postgres}"); at != text.npos) text.insert(at + 19, ", role: any");
+        if (const auto at = text.find("db: {type: postgres}"); at != text.npos)
+            text.insert(at + 19, ", role: any");
         if (text.find("follow: primary") != text.npos) text += only_fairway;
         const Loaded loaded(text);
         const std::string told = loaded.told();

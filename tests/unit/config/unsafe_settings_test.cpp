@@ -69,23 +69,28 @@ TEST_CASE("a promote hook makes approval and a manual failback the defaults, als
 
 TEST_CASE("an automatic promotion needs a required fence, an application check and a limit of the lag") {
     const std::string automatic = follow + "failover: automatic, ";
-    const std::string optional_fence = "hooks: {fence: {exec: [/bin/true], required: false}, " + promote + "}, ";
+    const std::string optional_fence =
+        "hooks: {fence: {exec: [/bin/true], required: false}, " + promote + "}, ";
     check_accepted(file_with(entry(automatic + database + fenced)));
     check_refused(file_with(entry(automatic + database + "hooks: {" + promote + "}, ")), "Add `fence: ");
     check_refused(file_with(entry(automatic + database + optional_fence)), "Remove `required: false`");
     check_refused(file_with(entry(automatic + "stateful: {type: postgres, max_lag: 10s}, " + fenced)),
                   "Add `application: CHECK`");
-    check_refused(file_with(entry(automatic + "application: web, stateful: db, " + fenced)), "`max_lag: 10s`");
+    check_refused(file_with(entry(automatic + "application: web, stateful: db, " + fenced)),
+                  "`max_lag: 10s`");
     check_accepted(file_with(entry(follow + "stateful: db, hooks: {" + promote + "}, ")));
     check_accepted(file_with(entry(automatic + "stateful: db, ")));
 }
 
-TEST_CASE("without `follow`, a promote hook excludes an unfenced automatic failover and an automatic failback") {
+TEST_CASE(
+    "without `follow`, a promote hook excludes an unfenced automatic failover and an automatic failback") {
     const std::string ordered = "policy: active_passive, application: web, ";
     check_accepted(file_with(entry(ordered + "failover: automatic, " + fenced)));
-    check_refused(file_with(entry(ordered + "failover: automatic, hooks: {" + promote + "}, ")), "Add `fence: ");
+    check_refused(file_with(entry(ordered + "failover: automatic, hooks: {" + promote + "}, ")),
+                  "Add `fence: ");
     for (const char* failback : {"auto", "delayed", "{after: 10m}"})
-        check_refused(file_with(entry(ordered + "failback: " + failback + ", " + fenced)), "`failback: manual`");
+        check_refused(file_with(entry(ordered + "failback: " + failback + ", " + fenced)),
+                      "`failback: manual`");
     check_accepted(file_with(entry(ordered + "failback: auto, hooks: {prepare: {exec: [/bin/true]}}, ")));
 }
 
@@ -139,7 +144,8 @@ TEST_CASE("a policy must not ignore the role of its database") {
         return file_with(entry("policy: " + policy + ", application: web, stateful: " + check + ", "));
     };
     check_refused(with("active_passive", "db"), "Add `follow: primary`");
-    for (const char* check : {"db", "{type: patroni}"}) check_refused(with("weighted", check), "`role: primary`");
+    for (const char* check : {"db", "{type: patroni}"})
+        check_refused(with("weighted", check), "`role: primary`");
     for (const char* policy : {"active_passive", "weighted"})
         for (const char* check : {"{type: postgres, role: any}", "{type: postgres, role: primary}",
                                   "{type: postgres, role: standby}", "{type: etcd}", "{type: nats}",
@@ -150,8 +156,11 @@ TEST_CASE("a policy must not ignore the role of its database") {
 
 TEST_CASE("a start restricts the services of a check whose password is withheld") {
     const Folder secrets;
-    const std::string check = "stateful: {type: redis, max_lag: 10s, password_file: " + secrets.write("password", "secret\n") + "}, ";
-    check_refused(file_with(entry(follow + "application: web, failover: automatic, " + check + fenced)), "`tls: off`");
+    const std::string check =
+        "stateful: {type: redis, max_lag: 10s, password_file: " + secrets.write("password", "secret\n") +
+        "}, ";
+    check_refused(file_with(entry(follow + "application: web, failover: automatic, " + check + fenced)),
+                  "`tls: off`");
 }
 
 TEST_CASE("a name server in a datacenter needs references") {
@@ -169,9 +178,10 @@ TEST_CASE("an unsafe template is refused without an object, and a start restrict
     const Folder secrets;
     const std::string yaml =
         base + only_fairway + "kubernetes:\n  east: {server: \"https://192.0.2.9:6443\", token_file: " +
-        secrets.write("token", "token\n") + "}\n  services: [{names: [\"*.gtm.example.com\"], template: team}]\n" +
-        "templates: {team: {policy: active_passive, application: web, failover: automatic, hooks: {" + promote +
-        "}}}\n";
+        secrets.write("token", "token\n") +
+        "}\n  services: [{names: [\"*.gtm.example.com\"], template: team}]\n" +
+        "templates: {team: {policy: active_passive, application: web, failover: automatic, hooks: {" +
+        promote + "}}}\n";
     CHECK_FALSE(Loaded(yaml).model);
     const auto request = [](const std::string& name) {
         return Join{{KubernetesObject::Kind::record, {}, name, "east"}, name + ".gtm.example.com"};
@@ -184,7 +194,8 @@ TEST_CASE("an unsafe template is refused without an object, and a start restrict
     for (const Service& s : started.model->services) CHECK(s.failover == Service::Failover::approval);
 }
 
-TEST_CASE("`hooks.use` brings the timeouts of its product, and its standby for all services of the database") {
+TEST_CASE(
+    "`hooks.use` brings the timeouts of its product, and its standby for all services of the database") {
     const auto load_with = [](const std::string& product, const std::string& other = "") {
         const Loaded l(file_with(entry(follow + database + other, "api") +
                                  entry(follow + database + "hooks: {use: " + product + "}, ") +

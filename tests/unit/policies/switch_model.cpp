@@ -19,14 +19,15 @@ constexpr Duration a_while = 2min;
 std::string key_of(const Switch& s) {
     const auto letter = [](auto value) { return static_cast<char>('a' + static_cast<int>(value)); };
     const auto* fencing = std::get_if<phase::Fencing>(&s.phase);
-    std::string key{letter(s.phase.index()),
-                    letter(s.step()),
-                    s.wait ? letter(s.wait->cause) : '-',
-                    letter(s.fence.state),
-                    letter(s.loss.proof),
-                    letter(s.promotion_begun() + 2 * s.rolled_back() + 4 * (fencing && fencing->stopped_primary)),
-                    letter(s.source),
-                    letter(s.fence.voided + 2 * s.fence.delivered + 4 * s.fence.powered_off)};
+    std::string key{
+        letter(s.phase.index()),
+        letter(s.step()),
+        s.wait ? letter(s.wait->cause) : '-',
+        letter(s.fence.state),
+        letter(s.loss.proof),
+        letter(s.promotion_begun() + 2 * s.rolled_back() + 4 * (fencing && fencing->stopped_primary)),
+        letter(s.source),
+        letter(s.fence.voided + 2 * s.fence.delivered + 4 * s.fence.powered_off)};
     for (const Waiver& waiver : s.waivers) key += letter(waiver.id);
     return key;
 }
@@ -120,7 +121,8 @@ class SwitchModel::Run {
 
     void approve(bool two_primaries) {
         const Danger danger = view().danger();
-        if (std::ranges::count(danger.blockers, BlockerId::not_ready, &Blocker::id) > 0) return; // It is refused.
+        if (std::ranges::count(danger.blockers, BlockerId::not_ready, &Blocker::id) > 0)
+            return; // It is refused.
         world().risk_accepted |= two_primaries;
         world().rollback_approved = s().rollback() != nullptr;
         world().loss_accepted |= two_primaries || !danger.data().empty();
@@ -352,8 +354,8 @@ std::vector<SwitchMove> SwitchModel::moves(const SwitchState& from) const {
     // An operator stops the primary if no fence does.
     change("the primary stops", Kind::repair, true, &SwitchWorld::source_runs, false);
     change("the primary starts", Kind::repair, !w.source_fenced, &SwitchWorld::source_runs, true);
-    change("an operator undoes the fence, as the page says", Kind::other,
-           s.awaits_promotion() && s.waits(), &SwitchWorld::source_fenced, false);
+    change("an operator undoes the fence, as the page says", Kind::other, s.awaits_promotion() && s.waits(),
+           &SwitchWorld::source_fenced, false);
     change("east falls silent", Kind::other, true, &SwitchWorld::source_reachable, false);
     change("east responds", Kind::repair, true, &SwitchWorld::source_reachable, true);
     change("the target fails", Kind::other, true, &SwitchWorld::target_runs, false);
