@@ -108,6 +108,9 @@ def _(lab: Lab) -> None:
     fenced(100).suffers("ns1", "node_power", 30, 90).is_found("G10", "another node is lost")
     fenced(100).suffers("ns1", "node_power", 30, 90).suffers("ns2", "stop", 30, 90).is_found("", "no node has a majority")
     fenced(100).suffers("etcd1", "etcd_power", 30, 90).is_found("", "etcd is down")
+    interrupted = fenced(230, None).suffers("ns2", "node_power", 26, 290).fault("cut_off", "east", 25, 290)
+    interrupted.is_found("G10", "a power-off by a fence that is interrupted")
+    interrupted.fault("stall", "west", 22, 290).is_found("", "the fence must run again, for which the lag is too high")
 
 
 @story("WORDING: no page says that clients are failing while they are served and only probes of the database time out")

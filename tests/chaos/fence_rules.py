@@ -1,4 +1,4 @@
-"""The judge's rule G10: a database that an automatic failover has stopped is replaced or runs again within a minute.
+"""The judge's rule G10: a database that a switch has stopped is replaced or runs again within a minute.
 
 Its exceptions come from the faults, the hooks and the operator's overrides. That Fairway asks for approval excuses nothing.
 """
@@ -9,24 +9,25 @@ from dataclasses import dataclass
 
 from . import reach
 from .history import History, HookRun
-from .loss_rules import SERVER_DOWN, SLOW_SWITCH, isolation_limit
+from .loss_rules import SERVER_DOWN, isolation_limit
 from .pair_faults import node_in
 from .promotions import RECOVERY, SWITCH_COMMANDS, Promotion, cause_of
 from .recovery_rules import override_ended
 from .schedule import APPLY_FAULTS
-from .violation import NODE_DOWN, REPLICATION, SLACK, Violation, concerns
+from .violation import HARMLESS, NODE_DOWN, REPLICATION, SLACK, Violation, concerns
 
 PATIENCE = 60.0
 TAKEOVER = 135.0  # at most, from the start of a hook whose node is lost: the longest timeout of a failover's hooks, and the lease of the lock
 STEPS = ("prepare", "fence", "promote", "unfence")
 FAILED_HOOK, DEAD_TARGET, NO_NODE = "a hook failed", "the target was down", "no node could run hooks"
-TOO_MUCH_LOSS, OVERRIDE = "the primary was switched off with too much lag", "an operator had set an override"
-THIRD_SITE = "the primary was switched off, and a third site may have had a primary"
+TOO_MUCH_LOSS, OVERRIDE = "the fence could not be undone, and a promotion could lose too much", "an operator had set an override"
+THIRD_SITE = "the fence could not be undone, and a third site may have had a primary"
+SITE_LOST = ("power", "partition")
 
 
 @dataclass(frozen=True)
 class Stop:
-    """From an automatic fence until the database is replaced or runs again, an operator acts, the time is up, or the history ends."""
+    """From a fence until the database is replaced or runs again, an operator acts, the time is up, or the history ends."""
 
     fence: HookRun
     until: float
@@ -38,7 +39,7 @@ class Stop:
 def find_stops(history: History, promotions: list[Promotion], now: float) -> list[Stop]:
     stops, resolved = list[Stop](), -math.inf
     for fence in sorted((h for h in history.hooks if h.step == "fence" and h.start < now), key=lambda h: h.start):
-        if fence.start < resolved or cause_of(history, fence) != "automatic":  # a repeated fence belongs to the first one
+        if fence.start < resolved:  # a repeated fence belongs to the first one
             continue
         deadline = _deadline(history, fence)
         resolved = _resolution(history, promotions, fence, deadline)
@@ -51,7 +52,7 @@ def databases_return(stops: list[Stop], now: float) -> Iterator[Violation]:
     for stop in stops:
         if not stop.is_resolved and not stop.exception and stop.until < now:
             outcome = "until an operator acted" if stop.until < stop.deadline else f"for {stop.deadline - stop.fence.start:.0f} s"
-            yield Violation("G10", stop.until, f"an automatic failover stopped {stop.fence.source}, which was neither replaced nor started again {outcome}")
+            yield Violation("G10", stop.until, f"a fence stopped {stop.fence.source}, which was neither replaced nor started again {outcome}")
 
 
 def is_pending(history: History, promotions: list[Promotion], now: float) -> bool:
@@ -96,21 +97,35 @@ def _help(history: History, fence: HookRun) -> float:
 
 
 def _exception(history: History, fence: HookRun, until: float) -> str:
-    ended = [h for h in history.hooks if h.step in STEPS and fence.start <= h.start and h.end <= until]
-    if any(h.status != 0 and not (h.status is None and _has_lost_its_node(history, h)) for h in ended):
+    if has_failed_hook(history, fence.start, until):
         return FAILED_HOOK
     unreachable = () if history.is_pair else ("partition", "firewall")  # the node of a pair is beside its target
     if history.faults_during(fence.start - RECOVERY, until, (*SERVER_DOWN, *unreachable), fence.target):
         return DEAD_TARGET
     if not all(_some_node_may_run_hooks(history, fence, at) for at in reach.moments(history, fence.start, until)):
         return NO_NODE
-    if loses_too_much(history, fence, until):
-        return TOO_MUCH_LOSS
-    if _is_switched_off(history, fence, until) and _has_unknown_site(history, fence, until):
-        return THIRD_SITE
+    if _is_irreversible(history, fence, until):
+        if _loses_too_much(history, fence, until):
+            return TOO_MUCH_LOSS
+        if _has_unknown_site(history, fence, until):
+            return THIRD_SITE
     overrides = [c for c in history.commands if c.status != 1 and c.start < until and concerns(c, "shop")
                  and (c.words[0] == "freeze" or (c.words[0] == "drain" and fence.target in c.words))]
     return OVERRIDE if any(override_ended(history, c) > fence.start for c in overrides) else ""
+
+
+def has_failed_hook(history: History, start: float, until: float) -> bool:
+    """An interrupted hook does not count, nor a fence that must be undone."""
+    failed = [h for h in history.hooks if h.step in STEPS and start <= h.start and h.end <= until and h.status != 0]
+    return any(not (h.status is None and _has_lost_its_node(history, h)) and not _must_be_undone(history, h, until) for h in failed)
+
+
+def _must_be_undone(history: History, hook: HookRun, until: float) -> bool:
+    """Clients wrote until this fence, and no fault explains that they cannot write after it, or keeps `unfence` from running."""
+    harmless = HARMLESS if history.synchronous else (*HARMLESS, *REPLICATION, *APPLY_FAULTS)
+    faults = (f for f in history.faults if f.kind not in harmless and f.start < until)
+    return (hook.step == "fence" and any(w.site == hook.source and hook.start - 1 < w.acknowledged < hook.end for w in history.writes)
+            and not any(f.kind != "partition" and f.end > hook.start or f.start > hook.start or f.end > hook.end for f in faults))
 
 
 def _some_node_may_run_hooks(history: History, fence: HookRun, at: float) -> bool:
@@ -132,17 +147,26 @@ def _has_unknown_site(history: History, fence: HookRun, until: float) -> bool:
                for site in set(history.sites) - {fence.source, fence.target})
 
 
-def loses_too_much(history: History, fence: HookRun, until: float) -> bool:
-    """The machine is off, which no hook can undo, and the target may lack more than an automatic failover may lose.
+def _fences(history: History, fence: HookRun, until: float) -> list[HookRun]:
+    return [h for h in history.hooks if h.step == "fence" and fence.start <= h.start <= until]
+
+
+def _is_irreversible(history: History, fence: HookRun, until: float) -> bool:
+    """No hook can start the old primary: its machine was switched off, or its site is lost after the fence."""
+    return _is_switched_off(history, fence, until) or bool(history.faults_during(min(fence.end, until), until, SITE_LOST, fence.source))
+
+
+def _loses_too_much(history: History, fence: HookRun, until: float) -> bool:
+    """The target may lack more than this switch may lose. After a power-off no lag is too much, unless the fence was interrupted.
 
     Nobody can tell when an unreachable primary has stopped writing, so its lag grows until the fence has ended. The standby's last known
     position can be one probe older than the fault.
     """
-    if not _is_switched_off(history, fence, until):
+    fences, timing = _fences(history, fence, until), history.timing
+    if _is_switched_off(history, fence, until) and not any(_has_lost_its_node(history, h) for h in fences):
         return False
-    timing = history.timing
-    start, end = fence.start - timing.detection - RECOVERY, min(until, max(h.end for h in history.hooks if h.step == "fence" and fence.start <= h.start < until))
-    lost = history.faults_during(start, end, ("power", "partition"), fence.source)
+    start, end = fence.start - timing.detection - RECOVERY, min(until, max(h.end for h in fences))
+    lost = history.faults_during(start, end, SITE_LOST, fence.source)
     behind = [*lost, *history.faults_during(start, end, REPLICATION, fence.source), *history.faults_during(start, end, REPLICATION + APPLY_FAULTS, fence.target)]
     lag = end - min((f.start for f in behind), default=math.inf) + timing.interval + timing.timeout
-    return lag > (isolation_limit(history) + SLOW_SWITCH if lost else timing.max_lag)
+    return lag > (0 if cause_of(history, fence) == "planned" else isolation_limit(history) if lost else timing.max_lag)

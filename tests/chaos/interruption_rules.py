@@ -42,12 +42,8 @@ def _is_only_fault(history: History, promotions: list[Promotion], interruption: 
 
 
 def _exemption(history: History, interruption: Interruption, until: float) -> str:
-    """Why an operator may be needed: those exceptions of G10 that need no second fault."""
-    hooks = _hooks(history, interruption.start, until)
-    if any(h.end <= until and h.status != 0 for h in hooks):
-        return fence_rules.FAILED_HOOK
-    is_stuck = any(h.step == "fence" and fence_rules.loses_too_much(history, h, until) for h in hooks) and not any(h.step == "promote" for h in hooks)
-    return fence_rules.TOO_MUCH_LOSS if is_stuck else ""
+    """Why an operator may be needed: the only exception of G10 that needs no second fault."""
+    return fence_rules.FAILED_HOOK if fence_rules.has_failed_hook(history, interruption.start, until) else ""
 
 
 def exceptions(history: History, judged: list[tuple[Interruption, float]]) -> Iterator[str]:

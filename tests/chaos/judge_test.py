@@ -137,7 +137,7 @@ def _(lab: Lab) -> None:
     reconnected(40, writes_until=25).is_found("", "it had stopped writing")
 
 
-@story("G2: failover.after raises the limit of an isolated primary, and a slow power switch adds at most 20 s")
+@story("G2: failover.after raises the limit of an isolated primary, and so does the time of a slow power switch")
 def _(lab: Lab) -> None:
     def lost(fence: float, off: float, after: float = 0, returns: float = 100) -> Case:
         case = Case(end=120).writes("east", 0, off).fault("partition", "east", 20, returns).fault("stall", "west", 20, returns)
@@ -147,7 +147,8 @@ def _(lab: Lab) -> None:
     lost(55, 57).is_found("G2", "the same without failover.after")
     lost(62, 64, after=30).is_found("G2", "42 s before the fence")
     equal(lost(25, 50.5).is_found("", "30.5 s").exceptions, Counter(["G2: an isolated primary was switched off"]), "exceptions")
-    lost(25, 51.5).is_found("G2", "31.5 s")
+    lost(25, 75).is_found("", "a power switch that needs 50 s")
+    lost(32, 82).is_found("G2", "it does not excuse the 12 s before the fence")
     lost(25, 45, returns=30).is_found("", "it writes until the order takes effect, although the links have returned")
 
 
@@ -478,16 +479,16 @@ def _(lab: Lab) -> None:
     approved(fenced_in_interruption().command("freeze", 25, 25.1).command("unfreeze", 49, 49.1)).is_found("", "a freeze")
 
 
-@story("RESUME: a failed hook, and a power-off with too much lag, need a critical page instead")
+@story("RESUME: a failed hook needs a critical page instead")
 def _(lab: Lab) -> None:
-    cases: dict[str, Callable[[], Case]] = {"the fence fails": lambda: fenced_in_interruption(1),
-                                            "unfence fails": lambda: fenced_in_interruption().hook("unfence", 38, 39, 1),
-                                            "a power-off": lambda: switched_off(49.5)}
+    cases: dict[str, Callable[[], Case]] = {"the fence fails after a power-off": lambda: fenced_in_interruption(1).fault("cut_off", "east", 26, 55),
+                                            "unfence fails": lambda: fenced_in_interruption().hook("unfence", 38, 39, 1)}
     for what, case in cases.items():
         equal(len(approved(case().paged(45)).is_found("", what).exceptions), 2, "exceptions of RESUME and G10")
         approved(case().paged(45, "warning")).is_found("RESUME", f"{what}, with a warning")
     approved(fenced_in_interruption().hook("preflight", 21, 23, 1).paged(45)).is_found("G10 RESUME", "only preflight fails")
-    approved(switched_off(48.5).paged(45)).is_found("G10 RESUME", "the lag is within the limit of an isolated primary plus 20 s")
+    approved(fenced_in_interruption(1).paged(45)).is_found("G10 RESUME", "the fence fails after it has stopped the primary")
+    approved(switched_off(49.5).paged(45)).is_found("G10 RESUME", "the lag after a slow power-off is no excuse")
     switched_off(28, boots=50).paged(45).writes("east", 51, END).is_found("G10 RESUME", "somebody has to switch the primary on")
 
 
@@ -500,7 +501,7 @@ def approved_at(case: Case, at: float) -> Case:
     return case.command("approve to-west", at, at + 0.1).hook("promote", at + 1, at + 2).takes_over(at + 3, has_until=at, until=200)
 
 
-@story("G10: a database that an automatic failover has stopped is replaced or runs again within a minute, plus the time of the hooks")
+@story("G10: a database that a fence has stopped is replaced or runs again within a minute, plus the time of the hooks")
 def _(lab: Lab) -> None:
     def promoted(case: Case, at: float) -> Case:
         return case.hook("promote", at, at + 1).takes_over(at + 2, until=200)
@@ -512,19 +513,37 @@ def _(lab: Lab) -> None:
     stopped().hook("unfence", 40, 41).writes("east", 100, 200).is_found("G10", "unfence has succeeded, but it does not run")
     stopped().hook("unfence", 40, 41).fault("read_only", "east", 30, 100).writes("east", 100, 200).is_found("", "it runs, and has another fault")
     approved_at(stopped().needs_approval(27, 40).paged(35, approve=True), 40).is_found("G10", "a request for approval is no excuse")
-    promoted(stopped().command("approve to-west", 23, 23.1), 150).is_found("", "an operator has started the failover")
+
+
+@story("G10: it does not matter who has started the switch")
+def _(lab: Lab) -> None:
+    def fenced(command: str, status: int = 0) -> Case:
+        return Case(end=200).writes("east", 0, 25).command(command, 23, 30, 1).hook("fence", 24, 26, status).paged(30)
+
+    def aborted(case: Case, at: float) -> Case:
+        return case.hook("unfence", at, at + 1).writes("east", at + 1, 200)
+    for command in ("approve to-west --wait", "switch shop --to west", "failover shop --to west"):
+        for status in (0, 1):
+            equal(aborted(fenced(command, status).fault("stall", "west", 22, 23), 30).is_found("", f"{command} turns back").stops, 1, "stops")
+            aborted(fenced(command, status).fault("stall", "west", 22, 23), 100).is_found("G10", f"{command} leaves the primary stopped")
+    aborted(fenced("switch shop --to west", 1).fault("crash", "east", 25, 90), 100).is_found("", "the fence fails because the primary has crashed")
+    aborted(fenced("switch shop --to west", 1).fault("partition", "east", 25, 90), 100).is_found("", "or has become unreachable")
+    lost = fenced("switch shop --to west").fault("power", "east", 27, 90)
+    aborted(lost, 100).is_found("G10", "the site is lost after the fence, and the standby has every write")
+    lost.fault("cut", "west", 24, 90).is_found("", "it may lack some")
 
 
 @story("G10: the exceptions come from the world, and are counted")
 def _(lab: Lab) -> None:
     cases = {"a hook failed": stopped().hook("promote", 27, 28, 113), "the target was down": stopped().fault("crash", "west", 26, 90),
              "no node could run hooks": stopped().fault("kill", "", 26, 90),
-             "the primary was switched off with too much lag": stopped().fault("stall", "west", 22, 90).fault("cut_off", "east", 25, 110),
+             "the fence could not be undone, and a promotion could lose too much": stopped().fault("stall", "west", 22, 90).fault("power", "east", 27, 110),
              "an operator had set an override": stopped().command("freeze", 25, 25.1).command("unfreeze", 90, 90.1)}
     for exception, case in cases.items():
         equal(approved_at(case, 100).is_found("", exception).exceptions, Counter([f"G10: {exception}"]), "exceptions")
     approved_at(stopped().fault("stall", "west", 22, 90), 100).is_found("G10", "with that lag, a fence that can be undone")
     approved_at(stopped().fault("cut_off", "east", 25, 110), 100).is_found("G10", "a power-off without lag")
+    approved_at(stopped().fault("stall", "west", 22, 90).fault("cut_off", "east", 25, 110), 100).is_found("G10", "a power-off with that lag")
     approved_at(stopped().fault("crash", "west", 95, 97), 100).is_found("G10", "the target fails after the minute")
 
 
@@ -579,7 +598,7 @@ def _(lab: Lab) -> None:
         return [at for at in (25, 35, 55, 100) if is_unattended(case.history, at)]
     equal(unattended(fenced_in_interruption().paged(45)), [25, 35, 55], "nobody writes")
     equal(unattended(fenced_in_interruption().writes("east", 30, END)), [25, 35], "writes have resumed")
-    equal(unattended(fenced_in_interruption(1).paged(45)), [25, 35], "a failed hook has paged")
+    equal(unattended(fenced_in_interruption().hook("promote", 29, 30, 1).paged(45)), [25, 35], "a failed hook has paged")
     equal(unattended(fenced_in_interruption().fault("crash", "west", 27, 40)), [25], "a second fault")
 
 

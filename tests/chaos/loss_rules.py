@@ -12,7 +12,6 @@ from .violation import Violation
 PAUSE = 0.5  # a longer time between two writes is no time "of writes"
 LINK_LOST = ("cut", "stall")
 SERVER_DOWN = ("power", "cut_off", "crash", "hang", "restart")
-SLOW_SWITCH = 20.0  # what G2 adds to the limit of an isolated primary that is switched off
 
 
 def isolation_limit(history: History) -> float:
@@ -76,7 +75,7 @@ def isolation_notes(history: History, promotions: list[Promotion]) -> Iterator[N
 def _excused_seconds(history: History, promotions: list[Promotion], promotion: Promotion, lost: list[Write]) -> float:
     """G2's exception: the writes of an isolated primary, but only those of the detection time, of `failover.after`, and of `prepare` and `fence`.
 
-    A fence that switches it off counts for at most SLOW_SWITCH. It cannot be undone, so it also covers what was written after the links returned.
+    A fence that switches it off cannot be undone, so it also covers what was written after the links returned.
     """
     isolated = [w for w in lost if _was_isolated(history, promotions, promotion, w)]
     if not isolated:
@@ -84,9 +83,8 @@ def _excused_seconds(history: History, promotions: list[Promotion], promotion: P
     first, is_off = min(w.sent for w in isolated), _was_switched_off(history, promotion)
     excused = [w for w in lost if w.site == promotion.old and w.sent >= first] if is_off else isolated
     last = max(w.acknowledged for w in excused)
-    prepare, fence = (sum(max(0, min(h.end, last) - max(h.start, first)) for h in hooks_of_switch(history, promotion.run) if h.step == step)
-                      for step in ("prepare", "fence"))
-    return min(seconds_of(excused), history.timing.detection + history.failover_after + prepare + min(fence, SLOW_SWITCH if is_off else math.inf))
+    hooks = sum(max(0, min(h.end, last) - max(h.start, first)) for h in hooks_of_switch(history, promotion.run) if h.step in ("prepare", "fence"))
+    return min(seconds_of(excused), history.timing.detection + history.failover_after + hooks)
 
 
 def _was_switched_off(history: History, promotion: Promotion) -> bool:
