@@ -1,31 +1,29 @@
-"""Short interruptions of the network, during which every machine keeps running, and the loss of a site. No operator intervenes."""
+"""Interruptions of the network, during which every machine keeps running, and the loss of a site. An operator gives at most one approval."""
 
-import math
 import time
 from dataclasses import dataclass
 
 from lab.network import Rule, partition
 
-from ..fence_rules import find_stops
 from ..history import CLIENT, Fault, History, HookRun
-from ..page_rules import DEADLINE, shows
-from ..promotions import find_promotions
+from ..page_rules import DEADLINE
 from ..violation import Violation
 from . import on_call
+from .name_server import NameServer
 from .scenario import RECOVERY, Job, Scenario
 
 AFTERMATH = 10  # seconds after an interruption in which its failed probes may still start a failover
 MARGIN = 5      # an outage that is so much shorter than `failover.after` runs no hook
-UNATTENDED = 60  # with `failover.after`, no exception excuses an operator after an outage of up to so many seconds
+FENCED = 30     # and one that is so much longer leaves time for a page, its approval and the start of the fence
 RESUMED = 60    # seconds from the loss of a site until the client writes again
-SLOW = 15       # seconds that a slow power switch takes, which is within the power_timeout of its agent
+SWITCH_DELAYS = {"slow": 15, "slowest": 50}  # seconds: within the power_timeout of its agent, and within the timeout of the fence
 
 
 @dataclass(frozen=True, kw_only=True)
 class InterruptionJob(Job):
     kind: str                 # a key of SCENARIOS
     lengths: tuple[int, ...]  # in seconds
-    switch: str = "fast"      # the provider's power switch: fast, slow, or behind the uplink
+    switch: str = "fast"      # the provider's power switch: fast, slow, slowest, or behind the uplink
 
     @property
     def title(self) -> str:
@@ -37,13 +35,15 @@ class InterruptionJob(Job):
 
 
 class Interruptions(Scenario):
-    approves = False
     reboots = False
 
     def __init__(self, job: InterruptionJob) -> None:
         super().__init__(job)
         self.lengths, self.switch = job.lengths, job.switch
-        self.world.switch_delay = SLOW if job.switch == "slow" else 0
+        self.world.switch_delay = SWITCH_DELAYS.get(job.switch, 0)
+
+    def _approver(self) -> NameServer | None:
+        return None
 
     def _exercise(self) -> None:
         for seconds in self.lengths:
@@ -144,18 +144,21 @@ class SiteLoss(Interruptions):
 class UplinkOutage(Interruptions):
     """Nothing enters or leaves the primary's site, whose local writer continues. Its BMC is unreachable, and perhaps the provider's power switch."""
 
+    def _approver(self) -> NameServer | None:
+        """Without automatic failover the operator runs the first approval that a page gives, outside that site, and nothing else."""
+        if self.automatic or any(command.offered for command in self.history.commands):
+            return None
+        return next(node for node in self._running() if self.layout.hosts[node.name].location != self.layout.sites[0])
+
     def _episode(self, seconds: int) -> None:
         begin, (site, standby) = time.time(), self.layout.sites
         self.world.power_switches.set_site(site, False, also_outside=self.switch == "behind")
         self._interrupt(self._isolation(site), [Fault("partition", site, begin), Fault("stall", standby, begin)], seconds)
         self.world.power_switches.set_site(site, True)
         time.sleep(AFTERMATH)
-        is_strict = bool(self.history.failover_after) and seconds <= UNATTENDED
-        self.expect("UPLINK", f"writes resume without an operator after an outage of {seconds} s{'' if is_strict else ', or G10 has an exception'}",
-                    lambda: self._has_resumed() or (not is_strict and self._may_wait()), RECOVERY, needed=True)
-        if not is_strict and not self._has_resumed():
-            self.approves = True
-            self.expect("UPLINK", "writes resume after the approval", self._has_resumed, RECOVERY, needed=True)
+        self.expect("UPLINK", f"writes resume after an outage of {seconds} s", self._has_resumed, RECOVERY, needed=True)
+        if seconds >= self.history.failover_after + FENCED:
+            self.expect("UPLINK", "the outage has led to a fence", lambda: any(hook.step == "fence" for hook in self._hooks_since(begin)), AFTERMATH)
         if seconds <= self.history.failover_after - MARGIN:
             self._expect_no_hook("UPLINK", f"an outage of {seconds} s", begin)
         self.serving = self._written_since(begin)
@@ -174,12 +177,6 @@ class UplinkOutage(Interruptions):
     def _has_resumed(self) -> bool:
         """An order that a slow power switch has accepted may yet stop the primary."""
         return not self.world.switching_off and not self._switches() and bool(self._written_since(time.time() - 1))
-
-    def _may_wait(self) -> bool:
-        """An exception of G10 needs a critical page."""
-        history, now = self.history.snapshot(), time.time()
-        asks = any(request.end == math.inf for request in history.requests)
-        return asks and shows(history, now, approval=True) and any(stop.exception for stop in find_stops(history, find_promotions(history), now))
 
 
 SCENARIOS: dict[str, type[Interruptions]] = {"links": LinkInterruptions, "private": PrivateInterruptions, "uplink": UplinkOutage, "power": SiteLoss}

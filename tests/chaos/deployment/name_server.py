@@ -52,9 +52,14 @@ class NameServer:
                                                   int(status[1]) if status else None, hook.get("no_loss", False), result["detail"][-200:], self.name,
                                                   hook.get("token")))
 
-    def log_status(self) -> None:
+    def log_status(self) -> str:
         """Into operator.log, which is the source of the output that the guides show."""
-        self.machine.run("fairwayctl", "status", self.service.partition(".")[0])
+        return self.machine.run("fairwayctl", "status", self.service.partition(".")[0]).stdout
+
+    def approve(self, words: tuple[str, ...]) -> None:
+        """The operator reads the possible loss first."""
+        shown = self.log_status(), self.machine.run("fairwayctl", *words, "--dry-run").stdout
+        self.command(*words, offered=True).shown = shown
 
     def command(self, *words: str, offered: bool = False) -> Command:
         command = Command(words, time.time(), offered=offered, node=self.name)

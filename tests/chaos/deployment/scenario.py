@@ -65,8 +65,7 @@ class Job:
 
 
 class Scenario:
-    approves = True  # whether an operator runs the approvals that pages give
-    reboots = True   # whether all machines lose power after the installation
+    reboots = True  # whether all machines lose power after the installation
 
     def __init__(self, job: Job) -> None:
         self.variant, self.layout = VARIANTS[job.name], job.layout()
@@ -370,15 +369,15 @@ class Scenario:
                 requests.append(Request(time.time()))
             elif pending and not asks:
                 requests[-1].end = time.time()
-            if self.approves:
-                self._follow_pages()
+            self._follow_pages()
+
+    def _approver(self) -> NameServer | None:
+        """Where the operator runs the approvals that pages give, if at all. Any node passes them on."""
+        return next(iter(self._running()), None)
 
     def _follow_pages(self) -> None:
-        """Runs each approval that a page gives, once. Any node passes it on."""
-        node = next(iter(self._running()), None)
-        while self.world.messages:
-            for alert in self.world.messages.pop(0)["alerts"]:
-                for words in offers_in(alert["annotations"]) if alert["status"] == "firing" else ():
-                    if node and words[0] == "approve" and not accepts_risk(words) and not any(c.words == words for c in self.history.commands):
-                        node.log_status()
-                        node.command(*words, offered=True)
+        """Runs each approval once. It is the alert's command, or follows a check in its description."""
+        while self._approver() and self.world.messages:
+            for words in offers_in([alert["annotations"] for alert in self.world.messages.pop(0)["alerts"] if alert["status"] == "firing"]):
+                if words[0] == "approve" and not accepts_risk(words) and not any(c.words == words for c in self.history.commands) and (node := self._approver()):
+                    node.approve(words)
