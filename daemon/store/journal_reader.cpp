@@ -75,11 +75,12 @@ void JournalReader::with_database(const std::function<void(Database&)>& use) {
     const Returned turn{free_};
     try {
         if (!db_) {
-            db_ = std::make_unique<Database>(Database::read_only(file_));
+            db_ = std::make_unique<Database>(Database::as_it_lies(file_));
             if (view_ == View::snapshot) db_->run("BEGIN"); // ends when the connection closes
         }
         db_->give_up_after(patience);
         use(*db_);
+        if (db_->is_immutable()) db_.reset();
     } catch (const SqliteError&) {
         db_.reset();
         throw;

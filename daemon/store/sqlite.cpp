@@ -64,6 +64,7 @@ Database Database::as_it_lies(const std::filesystem::path& file) {
         name += c == '%' ? "%25" : c == '?' ? "%3f" : c == '#' ? "%23" : std::string(1, c);
     Database db(file);
     db.open(SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, name + "?immutable=1");
+    db.immutable_ = true;
     readable(db);
     return db;
 }

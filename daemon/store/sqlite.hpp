@@ -29,6 +29,8 @@ class Database {
     static Database read_only(const std::filesystem::path& file);
     /// Where nothing can be written, not even beside it: on a full disk, or one that is read-only.
     static Database as_it_lies(const std::filesystem::path& file);
+    /// The connection sees no later write, so it must not be kept.
+    bool is_immutable() const { return immutable_; }
     void run(const std::string& sql);
     std::int64_t number(std::string_view query); ///< the first column of the first row
 
@@ -54,6 +56,7 @@ class Database {
     void open(int flags, const std::string& name = {});
     static int overdue(void* deadline);
     std::filesystem::path file_;
+    bool immutable_ = false;
     std::unique_ptr<Clock::time_point> deadline_; ///< SQLite knows its address
     std::unique_ptr<sqlite3, Close> db_;
     [[noreturn]] void fail(const std::string& doing) const;

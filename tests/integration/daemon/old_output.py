@@ -95,14 +95,13 @@ def public_text(fairway: Fairwayd, path: str) -> str:
         return error.read().decode()
 
 
-def check_hidden(fairway: Fairwayd, has_journal: bool = True) -> None:
+def check_hidden(fairway: Fairwayd) -> None:
     wait_until("it has probed", lambda: all(member["last"] for member in fairway.status()["members"]), 15)
     check(SECRET in fairway.control("GET", "/v1/status")[1], f"{fairway.name}: the status for operators lacks the output")
     check("fence hook failed" in fairway.get(f"/service/{SHOP}"), f"{fairway.name}: the page lacks the failure")
-    if has_journal:
-        history = "/v1/history?limit=1000"
-        check(fairway.control("GET", history)[1].count(OUTPUT) >= 9, f"{fairway.name}: the history for operators lacks the output")
-        check("the promote hook warns" in fairway.get(history), f"{fairway.name}: the public history lacks the entries")
+    history = "/v1/history?limit=1000"
+    check(fairway.control("GET", history)[1].count(OUTPUT) >= 9, f"{fairway.name}: the history for operators lacks the output")
+    check("the promote hook warns" in fairway.get(history), f"{fairway.name}: the public history lacks the entries")
     equal([path for path in PATHS if SECRET in public_text(fairway, path)], [], f"{fairway.name}: the pages that show the output")
     fairway.stop()
 
@@ -132,12 +131,12 @@ def _(lab: Lab) -> None:
     needs_namespaces()
     mount = 'mount --bind "$0" "$0" && mount -o remount,bind,ro "$0" && exec "$@"'
     for release in RELEASES:
-        for journal_mode in ("DELETE", "WAL"):  # A journal in WAL mode cannot be opened there without its log.
+        for journal_mode in ("DELETE", "WAL"):
             fairway = old_daemon(lab, release, f"read-only-{journal_mode}")
             with contextlib.closing(sqlite3.connect(fairway.state / "journal.db")) as db:
                 db.execute(f"PRAGMA journal_mode={journal_mode}")
             start(fairway, "unshare", "--mount", "sh", "-c", mount, fairway.state)
-            check_hidden(fairway, has_journal=journal_mode == "DELETE")
+            check_hidden(fairway)
 
 
 tell()
