@@ -71,6 +71,17 @@ void brief_services(Context& c, const JsonValue& report) {
 
 bool is_unplanned_trouble(const JsonValue& i) { return !i.flag("planned") && i.text("severity") != "info"; }
 
+/// Says who has frozen a service and why, before an outage's commands offer to end that.
+void show_freeze(Context& c, const JsonValue& incident, const JsonValue& report) {
+    const auto ends_freeze = [](const JsonValue& offer) {
+        return offer.text("command").starts_with("fairwayctl unfreeze");
+    };
+    for (const JsonValue& alarm : report.at("alarms").items())
+        if (alarm.text("incident") == incident.text("id") &&
+            std::ranges::any_of(alarm.at("offers").items(), ends_freeze))
+            return c.terminal.paragraph(alarm.text("service") + ": " + alarm_prose(alarm), "", Colour::bad);
+}
+
 } // namespace
 
 daemon::MessageParts split_hook_command(const std::string& id, const std::string& text) {
@@ -155,6 +166,7 @@ void show_incidents(Context& c, const JsonValue& report) {
     const std::size_t incidents = c.flag("wide") ? all.size() : std::min(all.size(), most_status_incidents);
     for (const auto& i : std::span(all).first(incidents)) {
         show_incident_text(c, i, i.text("outcome"), report);
+        show_freeze(c, i, report);
         show_commands(c, i);
     }
     if (incidents < all.size()) c.terminal.line(and_more(all.size() - incidents, "incident"));

@@ -53,13 +53,6 @@ std::string place_of(const JsonValue& alarm) {
     return place.empty() ? place : place + ": ";
 }
 
-/// The text without the offers at its end.
-std::string alarm_prose(const JsonValue& alarm) {
-    const std::string text = alarm.text("text");
-    const auto offers = alarm.at("offers").items();
-    return text.substr(0, offers.empty() ? text.size() : text.rfind(" " + offers.front().text("condition")));
-}
-
 /// An incident without another cause has the text of its alarm, and may name the service before a colon.
 bool restates_alarm(const JsonValue& incident, const JsonValue& alarm) {
     if (alarm.text("id") == "awaiting_failback") return true; // It has an incident of its own.
@@ -241,6 +234,12 @@ void drop_target_alarms(std::vector<JsonValue>& alarms, const JsonValue& report,
     std::erase_if(alarms, [&](const JsonValue& a) {
         return repeats_target(a) && split_sentences(a.text("text")).size() == 1;
     });
+}
+
+std::string alarm_prose(const JsonValue& alarm) {
+    const std::string text = alarm.text("text");
+    const auto offers = alarm.at("offers").items();
+    return text.substr(0, offers.empty() ? text.size() : text.rfind(" " + offers.front().text("condition")));
 }
 
 void show_alarm(Context& c, const JsonValue& alarm, const JsonValue& report, const StatedFaults& stated) {

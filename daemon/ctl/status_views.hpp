@@ -44,6 +44,8 @@ void show_commands(Context& c, const daemon::JsonValue& incident, const std::set
 /// Separates the command that `promote_failed` quotes. `id` is that of the alarm or the incident with this
 /// text.
 daemon::MessageParts split_hook_command(const std::string& id, const std::string& text);
+/// The text of an alarm without the offers at its end.
+std::string alarm_prose(const daemon::JsonValue& alarm);
 
 void show_brief(Context& c, const daemon::JsonValue& report);
 void show_wide(Context& c, const daemon::JsonValue& report);

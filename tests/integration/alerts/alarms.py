@@ -120,5 +120,11 @@ def _(world: World) -> None:
         equal(" ".join(status.split()).count(words), 1, f"{words!r} in:\n{status}")
 
 
+@story("the overview quotes a freeze before it offers to end it")
+def _(world: World) -> None:
+    status = " ".join(world.fairway.ctl("status").split())
+    check("(audit" in status[:status.index("fairwayctl unfreeze")], status)
+
+
 if __name__ == "__main__":
     tell(World)
