@@ -60,8 +60,7 @@ void report_members(std::span<const MemberState> members, std::vector<Alarm>& al
     for (const MemberState& m : members) {
         const Observation& last = m.health.last;
         const bool works = last.outcome == Outcome::pass || last.outcome == Outcome::degraded;
-        if (m.spec.stateful && works && last.reason == Reason::bad_response &&
-            incomplete.insert(m.spec.datacenter).second)
+        if (works && last.reason == Reason::bad_response && incomplete.insert(m.spec.datacenter).second)
             alarms.push_back(make_alarm(AlarmId::incomplete_check,
                                         "the check " + m.spec.check->name + " of " + m.spec.target_text() +
                                             " is incomplete: " + foreign_text(last.detail),
