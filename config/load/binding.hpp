@@ -59,6 +59,7 @@ struct Binding {
     std::vector<ZoneNotes> zones;       ///< as in model.zones
     Place node_name, node_datacenter, node_role, cluster_section;
     bool node_witness = false;               ///< as `node.role` says, if it has a place
+    bool has_cluster_section = false;        ///< even one with errors
     bool runbook_said = false;               ///< node.runbook
     std::vector<Name> zone_names;            ///< all there will be, known before the services are read
     std::set<std::string> private_countries; ///< words of `clients.networks` that are not in ISO 3166-1

@@ -212,6 +212,7 @@ void read_etcd(const Mapping& cluster, Binding& b) {
 void read_cluster(const Mapping& m, Binding& b) {
     Cluster& c = b.model.cluster;
     b.cluster_section = m.place();
+    b.has_cluster_section = true;
     m.read("name", c.name);
     m.read("listen", c.listen);
     using enum Cluster::NoQuorum;

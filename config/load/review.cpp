@@ -226,7 +226,7 @@ std::optional<DatacenterIndex> located(const IpAddress& a, const Model& m) {
 /// servers of a zone with `transfer` are taken for its secondaries.
 void note_unlinked_servers(Service& s, const ServiceNotes& notes, Binding& b) {
     const auto zone = b.zone_of(s.name);
-    if (!zone || b.zones[*zone].name_servers < 2 || b.model.cluster || b.model.node.runbook) return;
+    if (!zone || b.zones[*zone].name_servers < 2 || b.has_cluster_section || b.model.node.runbook) return;
     s.has_unlinked_servers = !b.model.zones[*zone].transfer.on();
     if (s.has_unlinked_servers || !b.runbook_said || s.hooks.empty()) return;
     if (std::exchange(s.failover, Service::Failover::approval) != Service::Failover::approval)
