@@ -22,14 +22,13 @@ constexpr std::array<HookKey, 8> hook_keys{{{"prepare", Hook::Step::prepare},
                                             {"promote", Hook::Step::promote, 120s},
                                             {"after_failover", Hook::Step::after_failover},
                                             {"rejoin", Hook::Step::rejoin, 600s},
-                                            {"failback", Hook::Step::failback, 600s},
+                                            {"failback", Hook::Step::failback},
                                             {"unfence", Hook::Step::unfence, 120s},
                                             {"preflight", Hook::Step::preflight, 60s}}};
 
 struct ShippedProduct {
     std::string_view name;
     std::string_view variable; ///< names the settings file in the environment of its hooks
-    /// With a cold standby, a failback is an ordinary switchover.
     Service::Standby standby = Service::Standby::warm;
     Duration promote_timeout{}, rejoin_timeout{}; ///< zero: as in `hook_keys`
 
@@ -111,7 +110,6 @@ std::vector<std::string> read_shipped(const Mapping& m, Draft& d) {
     if (!product) return {};
     for (const HookKey& key : hook_keys) {
         if (key.shipped_timeout == Duration{}) continue;
-        if (key.step == Hook::Step::failback && product->standby != Service::Standby::warm) continue;
         Node program = *m.get("use");
         program.text = shipped_directory() / product->name / (std::string(key.name) + ".sh");
         Hook& hook = s.hooks[key.step] = {.exec = {program.text}, .timeout = product->timeout_of(key)};
@@ -123,12 +121,24 @@ std::vector<std::string> read_shipped(const Mapping& m, Draft& d) {
     return {std::string(product->variable) + "=" + sites};
 }
 
-/// The file that a shipped hook reads.
+/// The file that a shipped hook reads, with its symbolic links resolved.
 std::string settings_file_of(const Hook& hook) {
-    if (!hook.environment.empty())
-        return hook.environment.front().substr(hook.environment.front().find('=') + 1);
-    return "/etc/fairway/" + std::filesystem::path(hook.exec.front()).parent_path().filename().string() +
-           ".conf";
+    const std::string product = std::filesystem::path(hook.exec.front()).parent_path().filename();
+    const std::string file = hook.environment.empty()
+                                 ? "/etc/fairway/" + product + ".conf"
+                                 : hook.environment.front().substr(hook.environment.front().find('=') + 1);
+    std::error_code error;
+    const std::string resolved = std::filesystem::weakly_canonical(file, error);
+    return error ? file : resolved;
+}
+
+/// The entry selects no program of the user's own. The shipped hooks fail back by a switchover.
+bool is_shipped_failback(const Node& entry, const Mapping& hooks) {
+    if (!entry.is_mapping() || entry.find("http")) return false;
+    const Node* exec = entry.find("exec");
+    if (!exec) return hooks.has("use");
+    const Node& program = exec->is_sequence() && exec->items.size() == 1 ? exec->items.front() : *exec;
+    return program.text.starts_with(shipped_directory().string()) && program.text.ends_with("/failback.sh");
 }
 
 } // namespace
@@ -139,8 +149,14 @@ void read_hooks(const Mapping& service, Draft& d, Binding& b) {
     if (!n) return;
     const Mapping m(*n, "services.*.hooks", b.problems);
     const std::vector<std::string> environment = read_shipped(m, d);
-    for (const HookKey& key : hook_keys)
-        if (const Node* hook = m.get(key.name)) read_hook(*hook, key.step, s.hooks[key.step], b.problems);
+    for (const HookKey& key : hook_keys) {
+        const Node* hook = m.get(key.name);
+        if (hook && key.step == Hook::Step::failback && is_shipped_failback(*hook, m))
+            b.problems.warning(
+                m.place_of(key.name),
+                "`failback` has no effect: the shipped hooks fail back by a switchover. Remove it");
+        else if (hook) read_hook(*hook, key.step, s.hooks[key.step], b.problems);
+    }
     for (auto& [step, hook] : s.hooks) {
         hook.environment = environment;
         hook.shipped = hook.exec.size() == 1 && hook.exec.front().starts_with(shipped_directory().string());

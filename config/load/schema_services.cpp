@@ -177,10 +177,9 @@ constexpr Key services_keys[] = {
     {"services.*.hooks", mapping, "",
      "The programs or URLs that perform a failover or switchover of the database."},
     Key{"services.*.hooks.use", word, "",
-        "Selects the shipped hooks of a product: `preflight`, `fence`, `promote`, `unfence`, `rejoin` and "
-        "`failback`, with their timeouts and the product's `standby`. A hook that is listed beside it "
-        "overrides the "
-        "settings that it names. `rbd` and `postgresql-backup` need no `failback`."}
+        "Selects the shipped hooks of a product: `preflight`, `fence`, `promote`, `unfence` and `rejoin`, "
+        "with their timeouts and the product's `standby`. A hook that is listed beside it overrides the "
+        "settings that it names."}
         .one_of("postgresql | patroni | mysql | rbd | postgresql-backup"),
     {"services.*.hooks.sites", path, "/etc/fairway/PRODUCT.conf",
      "With `use`: the file that describes the database servers to the shipped hooks. Each database needs its "
@@ -195,8 +194,8 @@ constexpr Key services_keys[] = {
      "Turns the old primary into a standby. It runs once after a switch, when the old datacenter is "
      "reachable again."},
     {"services.*.hooks.failback", mapping, "",
-     "Performs the whole switchover back. `fairwayctl failback` runs it instead of `prepare`, `fence` and "
-     "`promote`."},
+     "A program of your own that performs the whole switchover back. `fairwayctl failback` runs it instead "
+     "of `prepare`, `fence` and `promote`."},
     {"services.*.hooks.unfence", mapping, "",
      "Lets the old primary accept writes again if a switch is rolled back before the promotion."},
     {"services.*.hooks.preflight", mapping, "",

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+#include <filesystem>
+
 using namespace fairway;
 using namespace fairway::load;
 using Step = Hook::Step;
@@ -32,13 +34,13 @@ Loaded with_services(const std::string& services, const std::string& node = "{ru
 
 } // namespace
 
-TEST_CASE("`use` selects the six shipped hooks of a product, which exist, with their timeouts") {
+TEST_CASE("`use` selects the five shipped hooks of a product, which exist, with their timeouts") {
     for (const std::string product : {"postgresql", "patroni", "mysql"}) {
         const Loaded l = with_services(database_service("shop", "{use: " + product + "}"));
         CHECK(l.told() == "");
         REQUIRE(l.model);
         const auto& hooks = l.model->services[0].hooks;
-        CHECK(hooks.size() == 6);
+        CHECK(hooks.size() == 5);
         CHECK(hooks.at(Step::fence).exec[0].ends_with("/libexec/fairway/" + product + "/fence.sh"));
         CHECK(hooks.at(Step::promote).timeout == 120s);
         CHECK(hooks.at(Step::rejoin).timeout == 600s);
@@ -60,6 +62,31 @@ TEST_CASE("a hook beside `use` overrides what it names") {
     CHECK(hooks.at(Step::rejoin).exec.empty());
     CHECK(hooks.at(Step::prepare).timeout == 60s);
     CHECK(hooks.at(Step::promote).environment == std::vector{"FAIRWAY_MYSQL=" + l.files.path("shop.conf")});
+}
+
+TEST_CASE("an entry for the shipped failback hook has no effect, and one of the user's own has") {
+    const auto hooks_with = [](const std::string& entry, bool has_effect) {
+        const Loaded l = with_services(database_service("shop", "{use: mysql, failback: " + entry + "}"));
+        INFO(entry, l.told());
+        REQUIRE(l.model);
+        CHECK(l.model->services[0].hooks.contains(Step::failback) == has_effect);
+        CHECK((l.told().find("`failback` has no effect") == std::string::npos) == has_effect);
+        return l.model->services[0].hooks;
+    };
+    const std::filesystem::path fence = hooks_with("{timeout: 120s}", false).at(Step::fence).exec[0];
+    hooks_with("{exec: [" + (fence.parent_path() / "failback.sh").string() + "]}", false);
+    hooks_with("{exec: [/bin/true]}", true);
+}
+
+TEST_CASE("a symbolic link does not hide that two databases share a settings file") {
+    const Loaded links("", {{"shop.conf", ""}});
+    std::filesystem::create_symlink(links.files.path("shop.conf"), links.files.path("crm.conf"));
+    const auto hooks = [&](const char* file) {
+        return "{use: mysql, sites: " + links.files.path(file) + "}";
+    };
+    const Loaded l = with_services(database_service("shop", hooks("shop.conf")) +
+                                   database_service("crm", hooks("crm.conf"), 8));
+    CHECK(l.told().find("Add `sites: FILE`") != std::string::npos);
 }
 
 TEST_CASE("hooks that name no program, an unknown product, and `sites` without `use` are refused") {

@@ -62,11 +62,12 @@ TEST_CASE("a token or a hook request is sent in clear text only to a loopback ad
     for (const auto& row : accepted) {
         const std::string url = "'" + row.first + "'";
         const std::string target = "[{url: " + url + ", token: token}]}\n";
-        const std::string hook = "    policy: active_passive\n    application: web\n    stateful: db\n" +
+        const std::string hook = "    policy: {type: active_passive, follow: primary}\n    stateful: db\n" +
                                  two_sites + "    hooks: {fence: {http: " + url +
                                  "}, promote: {http: " + url + "}}\n";
-        for (const std::string& yaml : {base + "alerts: {webhooks: " + target,
-                                        base + "alerts: {alertmanager: " + target, service(hook)}) {
+        for (const std::string& yaml :
+             {base + "alerts: {webhooks: " + target, base + "alerts: {alertmanager: " + target,
+              service(hook) + "node: {runbook: true}\n"}) {
             const Loaded l(yaml, {{"token", "secret"}});
             INFO(yaml, l.told());
             CHECK(static_cast<bool>(l.model) == row.second);
