@@ -82,7 +82,9 @@ void read_detail(policies::HookResult& result) {
     result.powered_off = !marked_lines(result.detail, "FAIRWAY_POWERED_OFF=").empty() ||
                          !marked_lines(result.detail, ordered).empty();
     erase_marked_lines(result.detail, ordered);
-    result.stopped_primary = !marked_lines(result.detail, "FAIRWAY_STOPPED_PRIMARY=").empty();
+    constexpr std::string_view stopped = "FAIRWAY_STOPPED_PRIMARY=";
+    result.stopped_primary = !marked_lines(result.detail, stopped).empty();
+    erase_marked_lines(result.detail, stopped);
     result.delivered = !marked_lines(result.detail, "FAIRWAY_DELIVERED=").empty();
     result.lost_writes = lost_writes(marked_lines(result.detail, "FAIRWAY_LOST_COMMITS="));
     result.promotes = marked_lines(result.detail, "FAIRWAY_PROMOTES=");
