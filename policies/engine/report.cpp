@@ -426,7 +426,8 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     // Once the old database is stopped, there is nothing left to accept.
     stake.command =
         stake.first.empty() ? to_string(danger.approval(w.id)) : command_text(Approve{w.id}, s, c);
-    if (!stake.restart.empty() && danger.bars_approval())
+    stake.barred = !stake.restart.empty() && danger.bars_approval();
+    if (stake.barred)
         stake.command = danger.unfence.empty() ? "fairwayctl status " + c.service.title() : danger.unfence;
     return stake;
 }

@@ -137,7 +137,10 @@ void Grouping::note_urgency(const Alarm& a, Incident& i, Standing* s) const {
     } else if (s && a.id == AlarmId::approval) {
         const auto& running = s->report->running;
         i.waiting.push_back(a.service);
-        i.urgent.push_back(a.service + " approval " + (running ? request_key(*running) : ""));
+        // The operator is paged again when an approval becomes possible.
+        const bool is_barred = s->report->stake && s->report->stake->barred;
+        i.urgent.push_back(a.service + (is_barred ? " barred " : " approval ") +
+                           (running ? request_key(*running) : ""));
     } else if (a.severity == Severity::critical || a.id == AlarmId::lost_writes) {
         i.urgent.push_back(a.service + " " + a.id + " " + a.subject);
     }

@@ -92,7 +92,8 @@ struct Stake {
     std::string command; ///< that lets it go on
     std::vector<Offer> choices{}; ///< where the operator has to choose between several commands
     std::string unobserved{};     ///< the part of `loss` about a primary that may have gone on writing (L16)
-    std::string restart{}; ///< how to start the primary that an automatic failover has stopped
+    std::string restart{};        ///< how to start the primary that the switch has stopped
+    bool barred = false;          ///< That primary is stopped, and no approval can promote the target.
 };
 
 /// What an operator has to find out before a command replaces a primary that the probes cannot see.
