@@ -27,7 +27,7 @@ void accept_blockers(Switch& s, const SwitchFacts& facts, Accepted flags) {
 
 void accept_two_primaries(Switch& s) {
     s.waivers.insert({BlockerId::old_primary});
-    s.loss.proof = Proof::none;
+    if (!s.rollback()) s.loss.proof = Proof::none;
 }
 
 void end_wait(Switch& s, const Service& service) {

@@ -116,6 +116,7 @@ class HookOutcome {
 
     void fail_failover(std::string what) {
         if (step_ == SwitchStep::unfence) { // the last row of L17a
+            writer_.use_up_approval();
             const bool owes_fence = !s_.fence.done() && !s_.fence.skipped();
             return writer_.wait(owes_fence ? SwitchStep::fence : SwitchStep::promote,
                                 {.text = std::move(what)});

@@ -132,6 +132,8 @@ SwitchAction lose_target_without_follow(const Switch& s, const SwitchFacts& f) {
 /// What ends or holds the switch before the table applies.
 std::optional<SwitchAction> before_table(const Switch& s, const SwitchFacts& f) {
     const bool survived_fence = s.fence.failed() && s.waits() && f.source_serves;
+    if (!f.cause_holds && f.repeats_fence && s.fence.done() && f.source_serves)
+        return End{rolled_back, resolved_text(s)};
     if (!f.cause_holds && (f.repeats_fence || survived_fence)) return give_up(s, f, resolved_text(s));
     if (f.target_failed && !f.service.follows_primary()) return lose_target_without_follow(s, f);
     if (yields_to_failover(s, f)) return replaced_by_failover(s);
@@ -184,7 +186,7 @@ SwitchAction follow_table(GateStep next, const Switch& s, const SwitchFacts& f) 
 /// it on purpose before the promotion.
 bool has_lost_primary(const Switch& s, const SwitchFacts& f) {
     const auto* phase = std::get_if<phase::Unfenced>(&s.phase);
-    return phase && phase->next != SwitchStep::promote && s.no_loss() && f.source_failed;
+    return phase && phase->next != SwitchStep::promote && s.no_loss() && f.source_failed && !f.role_arrived;
 }
 
 SwitchAction decide(const phase::Unfenced& phase, const Switch& s, const SwitchFacts& f) {
@@ -234,7 +236,9 @@ SwitchAction decide(const phase::Undoing& phase, const Switch& s, const SwitchFa
 SwitchAction lose_target_in_promotion(const Switch& s, const SwitchFacts& f) {
     const bool holds_primary = s.fence.begun() && f.service.follows_primary() && !f.other_target;
     if (f.source_serves || !(holds_primary || s.no_loss())) return End{given_up, lost_target_text(s)};
-    if (s.waits()) return yields_to_failover(s, f) ? replaced_by_failover(s) : keep_waiting(s, f);
+    if (yields_to_failover(s, f)) return replaced_by_failover(s);
+    // The target's failure explains that of the hook, so the switch continues when the target returns.
+    if (s.waits() && !s.waits_for(Wait::Cause::hook_failed)) return keep_waiting(s, f);
     std::string why = lost_target_text(s);
     if (f.service.hooks.contains(Hook::Step::unfence))
         why += ", and may have been promoted. To return to " + s.from +

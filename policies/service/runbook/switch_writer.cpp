@@ -32,12 +32,15 @@ void SwitchWriter::wait(SwitchStep step, Wait why) {
     log(Change::switch_waiting, Severity::critical, std::move(text));
 }
 
-/// The approval is used up, except for the options that say what is known about other servers.
+void SwitchWriter::use_up_approval() {
+    std::erase_if(s_.waivers, [](const Waiver& waiver) { return !waiver.is_option(); });
+}
+
 void SwitchWriter::turn_back(phase::Undoing undoing) {
     expect(can_roll_back(s_, facts_.service), "only a fence without a promotion is rolled back");
     const std::string why = "the switch is rolled back: " + undoing.why;
     s_.phase = std::move(undoing);
-    std::erase_if(s_.waivers, [](const Waiver& waiver) { return !waiver.is_option(); });
+    use_up_approval();
     enter(SwitchStep::unfence, why);
 }
 

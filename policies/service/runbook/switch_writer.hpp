@@ -15,6 +15,8 @@ class SwitchWriter {
     void enter(SwitchStep step, std::string why);
     /// Waits for an operator before `step`.
     void wait(SwitchStep step, Wait why);
+    /// Keeps only the options that say what is known about other servers.
+    void use_up_approval();
     void turn_back(phase::Undoing undoing);
     /// The fence is undone. Until the primary is seen again, its absence must start no failover.
     void await_return(std::string why);
