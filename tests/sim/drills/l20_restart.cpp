@@ -76,7 +76,7 @@ TEST_CASE("L20: a restart that changes nothing says nothing, and keeps since whe
         for (std::size_t i = 0; i < before.services.size(); ++i) {
             const auto &was = before.services[i], &is = after.services[i];
             CAPTURE(was.name);
-            CHECK(is.reason == was.reason);
+            CHECK(fairway::unmarked(is.reason) == fairway::unmarked(was.reason));
             CHECK(same_time(after, is.since, before, was.since));
             for (std::size_t e = 0; e < was.endpoints.size(); ++e)
                 CHECK(same_time(after, is.endpoints[e].since, before, was.endpoints[e].since));

@@ -73,7 +73,7 @@ TEST_CASE("an old switch has the cause of its wait in flags and sentences") {
         const HookRun hook = restored_switch(r).last_hook.value_or(HookRun{});
         CHECK((hook.step == SwitchStep::promote && hook.requested == WallTime(2s) && hook.may_still_run()));
     }
-    CHECK(restored_switch(r).step == SwitchStep::promote);
+    CHECK(restored_switch(r).step() == SwitchStep::promote);
     CHECK(unmarked(restored_switch(r).wait_text()) == parts::text(r, "failure"));
 }
 
