@@ -22,6 +22,7 @@ is "$to" peer "${fact[$from.id]}" || fail "address[$from] and host[$from] lead t
 is "$from" peer "${fact[$to.id]}" || fail "address[$to] and host[$to] lead to different servers: check $configuration"
 writable "$from" || ! is_replica "$from" || fail "the server of $from is a replica, not the primary: set host[$from] and address[$from] to the primary"
 [[ ${fact[$to.threads]} == *Yes || -z ${fact[$to.applier_error]} ]] || fail "$to does not apply transactions: ${fact[$to.applier_error]}"
+[[ ! $no_loss ]] || ! is_replica "$to" || is "$to" threads 'Yes Yes' || fail "$to does not replicate: repair that, or run rejoin.sh $to $from"
 if ! is "$to" delay 0; then
     [ -z "$no_loss" ] || fail "$to applies transactions with a delay of ${fact[$to.delay]} s: set MASTER_DELAY = 0 before a switchover"
     echo "FAIRWAY_WARNING=$to is delayed. If it restarts while the primary is down, it loses the transactions that it has not applied."

@@ -20,7 +20,8 @@ for site in "${others[@]}"; do further+=("$site" "$(parameter "$site" host)"); d
 problems=''
 limit=$((deadline / 2)) at "$from" preflight check_primary "$to" "${conninfo[$to]}" "${further[*]}" || problems=$problem
 server=${fact[server]:-} peer=${fact[peer]:-} slots=${fact[slots]:-} enabled=${fact[enabled]:-}
-at "$to" preflight check_target "$from" "${conninfo[$from]}" "${fact[limits]:-}" "${fact[standby_names]:-}" || problems+=${problems:+ }$problem
+at "$to" preflight check_target "$from" "${conninfo[$from]}" "${fact[limits]:-}" "${fact[standby_names]:-}" "$no_loss" ||
+    problems+=${problems:+ }$problem
 report_cut_off
 [[ ! $problems ]] || fail "$problems"
 [[ ${fact[peer]} == "$server" ]] || fail "conninfo[$from] and host[$from] lead to different servers. Check $configuration."

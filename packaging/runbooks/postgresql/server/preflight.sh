@@ -83,7 +83,7 @@ check_primary() { # TARGET ITS_CONNINFO FURTHER_SITES
     say "$site is ready ($role)"
 }
 
-check_target() { # PRIMARY ITS_CONNINFO ITS_LIMITS ITS_STANDBY_NAMES
+check_target() { # PRIMARY ITS_CONNINFO ITS_LIMITS ITS_STANDBY_NAMES NO_LOSS
     local streaming="count(*) > 0 FROM pg_stat_wal_receiver WHERE status = 'streaming'"
     check_site "$1" "$2"
     read_configured value primary_slot_name
@@ -95,7 +95,10 @@ check_target() { # PRIMARY ITS_CONNINFO ITS_LIMITS ITS_STANDBY_NAMES
     [[ ! $4 ]] || read_configured value synchronous_standby_names
     [[ ! $4 || $value ]] ||
         say "FAIRWAY_WARNING=synchronous_standby_names is set in $1 but not in $site. After a switch, replication is asynchronous."
-    [[ $role != standby ]] || within 2 holds "$streaming" ||
+    if [[ $role == standby ]] && ! within 2 holds "$streaming"; then
+        # Beside an idle primary it has no lag, but it would not receive the shutdown checkpoint.
+        [[ ! $5 ]] || fail "the standby does not stream, so a switchover would stop $1 in vain. Read its log, or run: rejoin.sh $site $1"
         say "FAIRWAY_WARNING=The standby in $site does not stream, so it may lack writes of $1. Read its log."
+    fi
     say "$site is ready ($role)"
 }
