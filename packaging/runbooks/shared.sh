@@ -17,7 +17,7 @@ without_passwords() { # TEXT
 }
 
 fail() { without_passwords "$*" >&2; exit 1; }
-# For promote and failback: the target is still a standby. For fence and rejoin: nothing was changed.
+# For promote: the target is still a standby. For fence and rejoin: nothing was changed.
 refuse() { without_passwords "$*" >&2; exit 113; }
 
 # For preflight: names the server that `promote` will act on.
@@ -64,17 +64,6 @@ at_most() { # SECONDS RESERVE
 }
 
 hook() { FAIRWAY_SECONDS_LEFT=$(left) "$hooks_directory/$1.sh" "${@:2}"; } # NAME [ARGUMENT...]
-
-# For failback, whose own FAIRWAY_WARNING would mean that replication is relaxed.
-unmark_warnings() { sed 's/^FAIRWAY_WARNING=/Warning: /'; }
-
-# The last part of failback. The promotion is complete and Fairway runs `rejoin` next, so a failure here does not fail the hook. Then the
-# warnings of the promotion still apply. The reserve keeps a slow rejoin from running into the hook's timeout.
-rejoin_after_promotion() { # OUTPUT of promote
-    FAIRWAY_SECONDS_LEFT=$(at_most "$(left)" 10) "$hooks_directory/rejoin.sh" 2>&1 | unmark_warnings && return
-    grep '^FAIRWAY_WARNING=' < <(echo "$1") || true
-    echo "Warning: $to is the primary, but $from has not rejoined. Unless Fairway's rejoin hook completes that, run: rejoin.sh $from $to"
-}
 
 # shellcheck source=remote_call.sh
 . "$hooks_directory/remote_call.sh"

@@ -90,15 +90,9 @@ class Runbook:
         check(hook.returncode == status and says in output, f"{step}.sh {old} {new}: expected {status} and {says!r}, found {hook.returncode}:\n{output}")
         return output
 
-    def fail_back_without_rejoin(self, old: str, new: str, more: str = "") -> None:
-        """Checks that failback succeeds if only its rejoin fails."""
-        script = self.home / "rejoin.sh"
-        text = script.read_text()
-        script.write_text("#!/bin/sh\necho 'the server does not start' >&2; exit 1\n")
-        try:
-            self.run("failback", old, new, 0, f"{old} has not rejoined", more)
-        finally:
-            script.write_text(text)
+    def switch_over(self, old: str, new: str, more: str = "") -> str:
+        """Runs the hooks of a switchover from the fence on, and returns their output."""
+        return "".join(self.run(step, old, new, more=more, no_loss=1) for step in ("fence", "promote", "rejoin"))
 
     def check_cut_off_forms(self, old: str, new: str) -> None:
         """Checks what preflight reports about cut_off, in a file as Notepad saves it, too. Both sites must be healthy."""

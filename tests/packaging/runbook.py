@@ -12,7 +12,7 @@ QUICK = "defaults: {check: {rise: 2, hold_down: 1s}}\n"  # the rejoined standby 
 # The stories run rejoin.sh themselves. If fairwayd ran it too, it could start the old primary between two of their steps.
 HOOKS = """
 failover: approval
-hooks: {use: postgresql, sites: "$sites", rejoin: {exec: [/bin/true]}, failback: {timeout: 120s}}
+hooks: {use: postgresql, sites: "$sites", rejoin: {exec: [/bin/true]}}
 """
 # What stands for ssh: the machines are this one, and one that "is off" does not answer.
 REMOTE = """#!/bin/bash
@@ -108,12 +108,13 @@ def _(world):
     wait_until("its lag is known", lambda: world.fairway.endpoint(SHOP, "east")["lag_ms"] is not None, 30)
 
 
-@story("fairwayctl failback: failback.sh returns it, loses nothing, and leaves a standby", stop=True)
+@story("fairwayctl failback: a switchover returns it and loses nothing, and the old primary rejoins", stop=True)
 def _(world):
     world.west.database.insert(2, acknowledged=False)
     world.fairway.ctl("failback", SHOP, timeout=180)
     equal(world.fairway.addresses(SHOP), [world.east.address], "answer")
     check(world.east.database.has(1) and world.east.database.has(2), "both rows are in east")
+    world.succeeds("rejoin.sh", "west", "east")
     wait_until("west streams from east", lambda: world.west.database.streams_from(world.east.database), 30)
     equal(world.roles()["east"], "primary", "east's role")
 

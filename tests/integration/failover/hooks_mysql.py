@@ -158,7 +158,7 @@ def _(w: World) -> None:
     set_filter("scratch.%")
     declared = "filters[west]='replicate_wild_ignore_table=scratch.%'"
     w.hooks.run("preflight", "east", "west", 1, declared)
-    w.hooks.run("failback", "east", "west", 113, "different replication filters", more="filters[west]=replicate_do_db=shop")
+    w.hooks.run("preflight", "east", "west", 1, "different replication filters", more="filters[west]=replicate_do_db=shop")
     w.hooks.run("preflight", "east", "west", more=declared)
     set_filter("")
     w.hooks.run("preflight", "north", "west", 1, "not the primary")
@@ -284,9 +284,10 @@ def _(w: World) -> None:
 def _(w: World) -> None:
     w.sql("west", f"STOP {REPLICA} IO_THREAD")
     with w.writer("east") as writer:
-        w.hooks.run("failback", "east", "west", 113, "does not replicate")
+        w.hooks.run("preflight", "east", "west", 1, "does not replicate", no_loss=1)
         w.hooks.run("fence", "east", "west", no_loss=1)
-        w.hooks.run("failback", "east", "west", 113, "east is still the primary", seconds_left=35)
+        w.hooks.run("promote", "east", "west", 113, "lacks transactions", no_loss=1, seconds_left=35)
+        w.hooks.run("unfence", "east", "west")
         writer.progress()
     w.settle("east", "west", "north")
 
@@ -294,12 +295,12 @@ def _(w: World) -> None:
 @story("a planned switch that is killed twice loses nothing, and both other sites follow", stop=True)
 def _(w: World) -> None:
     with w.writer("east", "plain") as writer:
-        w.hooks.interrupt("failback", "east", "west", lambda: "role=fenced" in w.stored("east"))
-        w.hooks.interrupt("failback", "east", "west", lambda: "role=promoting" in w.stored("west"))
+        w.hooks.interrupt("fence", "east", "west", lambda: "role=fenced" in w.stored("east"), no_loss=1)
+        w.hooks.run("fence", "east", "west", no_loss=1)
+        w.hooks.interrupt("promote", "east", "west", lambda: "role=promoting" in w.stored("west"), no_loss=1)
         w.hooks.run("unfence", "east", "west", 1, "stays fenced")
-        w.hooks.fail_back_without_rejoin("east", "west")
-        w.hooks.run("failback", "east", "west")
-        w.hooks.run("failback", "east", "west")
+        for step in ("promote", "rejoin") * 2:
+            w.hooks.run(step, "east", "west", no_loss=1)
     w.has("west", writer)
     check(w.accepts_write("west") and not w.accepts_write("east", "plain"), "only west accepts writes")
     w.settle("west", "east", "north")
@@ -451,7 +452,7 @@ def _(w: World) -> None:
     file.write_text(file.read_text().replace("!include", "event_scheduler=ON\n!include"))
     (w.servers["east"].home / "fairway.cnf").write_text("[mysqld]\nread_only = ON\nevent_scheduler = OFF\n")
     w.sql("east", "SET GLOBAL event_scheduler = OFF")
-    w.hooks.run("failback", "west", "east")
+    w.hooks.switch_over("west", "east")
     equal([w.sql(site, "SELECT @@event_scheduler") for site in ("east", "west")], [["ON"], ["OFF"]], "the event schedulers of east and west")
     w.settle("east", "west", "north")
 

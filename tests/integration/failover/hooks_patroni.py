@@ -145,7 +145,8 @@ def _(w: World) -> None:
 def _(w: World) -> None:
     w.pause(w.east)
     with w.writer(w.east) as writer:
-        w.hooks.run("failback", "east", "west", 113, "paused", more=NO_SHELL)
+        for step in ("preflight", "fence"):
+            w.hooks.run(step, "east", "west", 1, "paused", more=NO_SHELL, no_loss=1)
         output = w.hooks.run("fence", "east", "west", more=NO_SHELL)
         check(not w.accepts_write(w.east), "east is fenced")
         equal(markers(output, "east"), ["STOPPED_PRIMARY", "DELIVERED"], f"{output}\nthe markers")
@@ -207,12 +208,12 @@ def _(w: World) -> None:
 @story("with the REST API alone, a planned switch that is killed twice loses nothing, and both other sites follow", stop=True)
 def _(w: World) -> None:
     with w.writer(w.east) as writer:
-        w.hooks.interrupt("failback", "east", "west", lambda: "standby_cluster" in w.config(w.east), more=NO_SHELL)
-        w.hooks.interrupt("failback", "east", "west", lambda: "standby_cluster" not in w.config(w.west), more=NO_SHELL)
+        w.hooks.interrupt("fence", "east", "west", lambda: "standby_cluster" in w.config(w.east), more=NO_SHELL, no_loss=1)
+        w.hooks.run("fence", "east", "west", more=NO_SHELL, no_loss=1)
+        w.hooks.interrupt("promote", "east", "west", lambda: "standby_cluster" not in w.config(w.west), more=NO_SHELL, no_loss=1)
         w.hooks.run("unfence", "east", "west", 1, "stays fenced", more=NO_SHELL)
-        w.hooks.fail_back_without_rejoin("east", "west", NO_SHELL)
-        w.hooks.run("failback", "east", "west", more=NO_SHELL)
-        w.hooks.run("failback", "east", "west", more=NO_SHELL)
+        for step in ("promote", "rejoin") * 2:
+            w.hooks.run(step, "east", "west", more=NO_SHELL, no_loss=1)
     w.has(w.west, writer)
     w.settle(w.west, w.west2, w.east, w.north)
     equal(w.config(w.north)["standby_cluster"]["host"], w.west.address, "the source of north")
@@ -227,9 +228,9 @@ def _(w: World) -> None:
     wait_until("the slots are used", lambda: w.sql(w.west, in_use) == ["2"], 60, every=0.5)
     before = [w.config(member)["standby_cluster"] for member in (w.east, w.north)]
     w.hooks.run("preflight", "west", "east", says="FAIRWAY_WARNING=A switch does not move the permanent slot for_north")
-    w.hooks.run("failback", "west", "east", says="Warning: The standby cluster of west has permanent slots")
+    check("FAIRWAY_WARNING=The standby cluster of west has permanent slots" in w.hooks.switch_over("west", "east"), "rejoin warns of the slots")
     w.settle(w.east, w.west, w.north)
-    w.hooks.run("failback", "east", "west")
+    w.hooks.switch_over("east", "west")
     equal([w.config(member)["standby_cluster"] for member in (w.east, w.north)], before, "the sections")
     wait_until("the slots are used again", lambda: w.sql(w.west, in_use) == ["2"], 60, every=0.5)
     for member in (w.east, w.north):

@@ -60,6 +60,7 @@ def preflight(world: World) -> None:
     east.set(SYNC, "west")
     output = world.hook("preflight", east, west)
     check(f"WARNING={SYNC} is set in east but not in west" in output and "WARNING=The standby in west does not stream" in output, output)
+    world.hook("preflight", east, west, 1, "does not stream", NO_LOSS=1)
     east.sql("REVOKE EXECUTE ON FUNCTION pg_stat_file(text, boolean) FROM replicator")
     world.hook("preflight", east, west, 1, "pg_rewind needs")
 
@@ -197,8 +198,9 @@ def switchover(world: World) -> None:
     west.sql("SELECT pg_wal_replay_pause()")
     writer = Writer(east)
     world.hook("promote", east, west, REFUSED, "not fenced", NO_LOSS=1)
-    for _ in range(2):
-        world.hook("failback", east, west)
+    world.switch_over(east, west)
+    for step in ("promote", "rejoin"):
+        world.hook(step, east, west, NO_LOSS=1)
     equal(writer.lost_in(west), set(), "lost writes")
     east.replicates(west)
     equal(west.sql("SELECT slot_name FROM pg_replication_slots WHERE active"), ["east"], "slots of west")
@@ -208,11 +210,13 @@ def switchover(world: World) -> None:
     check(west.is_primary(), "swapped arguments harm nothing")
 
 
-@story("a failback whose only failure is the rejoin succeeds, and the rejoin hook completes it")
+@story("a rejoin that cannot start the old primary leaves the new one alone, and a second run completes it")
 def failed_rejoin(world: World) -> None:
     east, west = world.pair()
     writer = Writer(east)
-    world.hook("failback", east, west, 0, "east has not rejoined", conf="start_command[east]=false")
+    for step in ("fence", "promote"):
+        world.hook(step, east, west, NO_LOSS=1)
+    world.hook("rejoin", east, west, 1, conf="start_command[east]=false")
     check(west.is_primary() and not east.processes(), "west is the only primary")
     equal(writer.lost_in(west), set(), "lost writes")
     world.hook("rejoin", east, west, SUPERSEDED=1)
@@ -257,7 +261,6 @@ def slots_and_archive(world: World) -> None:
     world.hook("promote", east, west, NO_LOSS=1)
     output = world.hook("rejoin", east, west)
     equal(set(re.findall(r"for_\w+|feed", output.partition("FAIRWAY_WARNING=")[2])), {"for_backup", "feed"}, "the slots that rejoin names")
-    check("FAIRWAY_WARNING" not in world.hook("failback", east, west), "a marker of failback would mean relaxed replication")
 
 
 @story("preflight warns of unlogged tables, and of a standby that would not archive")
@@ -351,7 +354,7 @@ def full_disk_and_restart(world: World) -> None:
     full_disk(world, restarted=True)
 
 
-@story("a stalled standby blocks the fast shutdown and is not promoted, and failback rolls back")
+@story("a stalled standby blocks the fast shutdown and is not promoted, and unfence rolls the switchover back")
 def rollback(world: World) -> None:
     east, west = world.pair()
     before = own_settings(east)
@@ -360,7 +363,9 @@ def rollback(world: World) -> None:
     writer.more()
     # The standby's connection times out during the shutdown, which is shorter than waiting for the hook's limit.
     east.set("wal_sender_timeout", "2s")
-    output = world.hook("failback", east, west, REFUSED, "Rolled back", SECONDS_LEFT=36)
+    world.hook("fence", east, west, NO_LOSS=1, SECONDS_LEFT=21)
+    output = world.hook("promote", east, west, REFUSED, NO_LOSS=1, SECONDS_LEFT=26)
+    world.hook("unfence", east, west)
     check("lacks WAL" in output and not west.is_primary(), f"west is refused:\n{output}")
     equal(writer.lost_in(east), set(), "lost writes")
     equal(own_settings(east) - {"wal_sender_timeout = '2s'"}, before, "settings of east")
@@ -541,7 +546,7 @@ def power_loss(world: World) -> None:
     lost = writer.lost_in(west)
     east.boot()  # its checkpoint recycles the segment of the last common checkpoint
     world.hook("rejoin", west, east, 1, "does not continue")
-    world.hook("failback", west, east, 1, "nothing proves")
+    world.hook("promote", west, east, 1, "nothing proves", NO_LOSS=1)
     check(east.is_primary() and west.is_primary(), "swapped arguments harm nothing")
     # The rewind is cut short after it has changed all files but the last two.
     interrupted = world.wrap("pg_rewind", """[[ $* == *--dry-run ]] && exec $real "$@"
@@ -628,11 +633,11 @@ def cascade(world: World) -> None:
     west = world.west.create(east)
     north = world.north.create(west)
     upstream = north.value("SHOW primary_conninfo")
-    world.hook("failback", east, west)
+    world.switch_over(east, west)
     north.replicates(west)
     equal(north.value("SHOW primary_conninfo"), upstream, "primary_conninfo of north")
     north.power_off()
-    check("rejoin.sh north east" in world.hook("failback", west, east), "the hook names the next step")
+    check("rejoin.sh north east" in world.switch_over(west, east), "the hook names the next step")
     north.boot()
     world.hook("rejoin", north, east)
     north.replicates(east)
@@ -653,7 +658,7 @@ def killed(world: World) -> None:
     kill("unfence", east.data / "standby.signal", exists=False)
     world.hook("unfence", east, west)
     second = Writer(east)
-    kill("failback", east.data / "standby.signal")
+    kill("fence", east.data / "standby.signal")
     world.hook("fence", east, west, NO_LOSS=1)
     startup = int(west.sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'")[0])
     os.kill(startup, signal.SIGSTOP)
@@ -662,7 +667,7 @@ def killed(world: World) -> None:
     os.kill(startup, signal.SIGCONT)
     world.hook("promote", east, west, NO_LOSS=1)
     kill("rejoin", east.data / "postmaster.pid")
-    world.hook("failback", east, west)
+    world.hook("rejoin", east, west)
     equal(writer.lost_in(west) | second.lost_in(west), set(), "lost writes")
     east.replicates(west)
 

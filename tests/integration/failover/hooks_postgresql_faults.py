@@ -206,14 +206,12 @@ def unfence_after_promotion(world: World) -> Trial:
     return Trial("unfence", lambda status, _: check(status != 0 and not east.processes(), "east stays stopped"), 1, is_repeatable=True)
 
 
-@each_call("failback fences nothing for a standby that does not stream")
-def failback(world: World) -> Trial:
-    east, west = world.pair()
+@each_call("the preflight of a switchover never passes for a standby that does not stream")
+def preflight_without_stream(world: World) -> Trial:
+    _, west = world.pair()
     west.set("primary_conninfo", "")
     wait_until("west does not stream", lambda: not west.sql("SELECT 1 FROM pg_stat_wal_receiver"), 10)
-    postmaster = east.postmaster()
-    return Trial("failback", lambda status, _: check(status != 0 and postmaster in east.processes(), "east has kept running"), REFUSED,
-                 is_repeatable=True)
+    return Trial("preflight", lambda status, _: equal(status, 1, "the exit status"), 1, variables={"NO_LOSS": 1}, is_repeatable=True)
 
 
 @each_call("a preflight that passes has exactly the warnings that apply")

@@ -262,6 +262,10 @@ class World:
         check(last in output.strip().rpartition("\n")[2], f"{step}: the last line lacks '{last}':\n{output}")
         return output
 
+    def switch_over(self, old: Server, new: Server) -> str:
+        """Runs the hooks of a switchover from the fence on, and returns their output."""
+        return "".join(self.hook(step, old, new, NO_LOSS=1) for step in ("fence", "promote", "rejoin"))
+
     def calls(self) -> list[str]:
         return (self.lab.directory / "calls").read_text().split()
 

@@ -1,20 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC2034
 # Runs on the database machine: sets, examines and removes the fence.
 
-describe() {
-    local streaming=''
-    inspect
-    if [[ $postmaster && $role == standby ]]; then
-        retried sql 'SELECT count(*) > 0 FROM pg_stat_wal_receiver' || report query_error "${result:-psql failed}"
-        [[ ${result##*$'\n'} != t ]] || streaming=1
-    fi
-    get fairway.fenced || true
-    report fenced "$value"
-    report role "$role"
-    report running "$postmaster"
-    report streaming "$streaming"
-}
-
 # Sets $in_recovery to t or f for the server at this site's conninfo, and empties it if there is none. Fails if that is unknown.
 query_conninfo() {
     local status=0

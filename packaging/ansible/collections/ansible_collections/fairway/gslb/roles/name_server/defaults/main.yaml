@@ -7,5 +7,5 @@ fairway_ca_directory: ca
 fairway_force: false
 fairway_verify: true
 fairway_timeout: 120
-# Above the 10 minutes of the shipped hooks rejoin and failback.
+# Above the 10 minutes of the shipped hook rejoin.
 fairway_hook_timeout: 660
