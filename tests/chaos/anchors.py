@@ -5,7 +5,7 @@ import time
 
 from .history import History
 
-HOOK_STEPS = {"prepare": ("prepare",), "fence": ("fence", "failback"), "promote": ("promote", "failback"), "rejoin": ("rejoin",), "unfence": ("unfence",)}
+HOOK_STEPS = ("prepare", "fence", "promote", "rejoin", "unfence")
 IDLE = 12  # an anchor is given up after so many seconds in which nothing has happened
 
 
@@ -14,18 +14,18 @@ def has_occurred(history: History, anchor: str) -> bool:
     the first primary (`back`), a rollback, and `idle`."""
     succeeded = [h for h in history.hooks if h.status == 0]
     if anchor in HOOK_STEPS:
-        return any(h.step in HOOK_STEPS[anchor] for h in history.hooks)
+        return any(h.step == anchor for h in history.hooks)
     if anchor == "decided":
-        return any(h.step in HOOK_STEPS["promote"] and h.end < math.inf for h in history.hooks)
+        return any(h.step == "promote" and h.end < math.inf for h in history.hooks)
     if anchor == "idle":
         return is_idle(history)
     if anchor == "boot":
         return any(f.kind == "power" and f.end < math.inf for f in history.faults)
     if anchor == "back":
-        return any(h.step in ("rejoin", "failback") and h.target == history.sites[0] for h in succeeded)
+        return any(h.step == "rejoin" and h.target == history.sites[0] for h in succeeded)
     if anchor == "moved":  # a promotion that was interrupted may have succeeded
-        return any(w.site != history.sites[0] for w in history.writes[-10:]) or any(h.step in HOOK_STEPS["promote"] for h in succeeded)
-    return any(h.step in {"rejoined": ("rejoin", "failback"), "unfenced": ("unfence",)}[anchor] for h in succeeded)
+        return any(w.site != history.sites[0] for w in history.writes[-10:]) or any(h.step == "promote" for h in succeeded)
+    return any(h.step == {"rejoined": "rejoin", "unfenced": "unfence"}[anchor] for h in succeeded)
 
 
 def needs_restore(history: History) -> str:

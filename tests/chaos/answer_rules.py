@@ -156,7 +156,7 @@ def overrides_hold(history: History, overrides: list[Override]) -> Iterator[Viol
 def _thawed(history: History, freeze: Override, service: str) -> list[Sample]:
     """Answers that no node gave when the freeze began. A switch that had begun may end, and a node that did not know of the freeze may move all."""
     begun = freeze.command.start
-    if service == "shop" and any(h.step in ("fence", "promote", "failback") and h.start < freeze.start for h in history.hooks if h.end > begun - 60):
+    if service == "shop" and any(h.step in ("fence", "promote") and h.start < freeze.start for h in history.hooks if h.end > begun - 60):
         return []
     if any(_is_cut_off(history, node, begun - RECOVERY, freeze.start) for node in history.machines):
         return []

@@ -12,7 +12,7 @@ from lab import Failure
 from lab.load import Load
 
 from . import pager, processes
-from .anchors import HOOK_STEPS, has_occurred, is_idle
+from .anchors import has_occurred, is_idle
 from .clients import SERVICE
 from .cluster import Cluster
 from .events import Events, sleep_until
@@ -36,8 +36,8 @@ class ClusterEvents(Events):
         super().__init__(store, power, cluster, history)
         self.cluster, self.events, self.finished = cluster, events, [threading.Event() for _ in events]
         for event in events:
-            for step in HOOK_STEPS[event.anchor] if event.node == "hook" else ():
-                (store.logs / f"hold-{step}").touch()  # see logged-hook
+            if event.node == "hook":
+                (store.logs / f"hold-{event.anchor}").touch()  # see logged-hook
 
     def primary(self) -> str:
         """A hook that was interrupted may have promoted its target."""
@@ -81,7 +81,7 @@ class ClusterEvents(Events):
     def _node(self, event: Event) -> Node:
         name = event.node
         if name == "hook":
-            name = next((h.node for h in reversed(self.history.hooks) if h.step in HOOK_STEPS[event.anchor]), "")
+            name = next((h.node for h in reversed(self.history.hooks) if h.step == event.anchor), "")
         return self.cluster.nodes[name] if name else self.cluster.any_node()
 
     def _note(self, text: str) -> None:
@@ -115,8 +115,8 @@ class ClusterEvents(Events):
 
     def _node_fault(self, event: Event, node: Node, site: str) -> None:
         fault = self._take_down(event.kind, node) if event.kind in NODE_DOWN else self.power.begin(event.kind, site, node.node)
-        for step in HOOK_STEPS[event.anchor] if event.node == "hook" else ():
-            (self.store.logs / f"hold-{step}").unlink(missing_ok=True)
+        if event.node == "hook":
+            (self.store.logs / f"hold-{event.anchor}").unlink(missing_ok=True)
         if event.until:
             sleep_until(lambda: has_occurred(self.history, event.until) and all(h.end < time.time() - 2 for h in self.history.hooks) or is_idle(self.history), event.lasts)
         else:

@@ -17,7 +17,6 @@ from .schedule import DATA_FAULTS, INTERRUPTIONS, Event
 from .store import Store
 
 ANCHOR_PATIENCE = 22  # an event whose anchor has not occurred so many seconds after the start begins anyway
-ANCHOR_STEPS = {"fence": ("fence", "failback"), "promote": ("promote", "failback")}
 GATE = "gate-fence"  # see logged-hook
 
 
@@ -35,7 +34,7 @@ class Events:
         self.unfinished: list[Event] = []
 
     def primary(self) -> str:
-        promoted = (h.target for h in reversed(self.history.hooks) if h.step in ("promote", "failback") and h.status == 0)
+        promoted = (h.target for h in reversed(self.history.hooks) if h.step == "promote" and h.status == 0)
         return next(promoted, self.history.sites[0])
 
     def carry_out(self, event: Event) -> None:
@@ -50,7 +49,7 @@ class Events:
             (self.store.logs / GATE).touch()
             sleep_until(lambda: has_occurred(self.history, "fence"), 3 * ANCHOR_PATIENCE)
         elif event.anchor:
-            sleep_until(lambda: any(h.step in ANCHOR_STEPS[event.anchor] for h in self.history.hooks), ANCHOR_PATIENCE)
+            sleep_until(lambda: has_occurred(self.history, event.anchor), ANCHOR_PATIENCE)
         time.sleep(event.at)
         self._begin(event, self._site(event.role))
         self.unfinished.remove(event)
@@ -220,12 +219,12 @@ class Events:
         self.power.end(fault)
 
     def _hook_runs(self, source: str) -> bool:
-        return any(h.end == math.inf and h.step in ("fence", "failback", "unfence") and h.source == source for h in self.history.hooks)
+        return any(h.end == math.inf and h.step in ("fence", "unfence") and h.source == source for h in self.history.hooks)
 
     def restore_power(self, cut_off: Fault) -> None:
         """cut_off promises that the site stays off. So it boots only after the promotion, or once Fairway has been free to promote and has not."""
         calm = time.time()
-        while not any(h.step in ("promote", "failback") and h.status == 0 and h.end > cut_off.start for h in self.history.hooks):
+        while not any(h.step == "promote" and h.status == 0 and h.end > cut_off.start for h in self.history.hooks):
             busy = any(h.end == math.inf and h.step != "rejoin" for h in self.history.hooks)
             if busy or self._frozen() or any(f.end == math.inf and f.kind != "cut_off" for f in self.history.faults):
                 calm = time.time()

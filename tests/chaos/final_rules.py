@@ -54,7 +54,7 @@ def left_behind(history: History, promotions: list[Promotion]) -> set[str]:
     for run in sorted(history.hooks, key=lambda h: h.start):
         if run in promoting:
             behind = {site for site in history.sites if site not in (run.source, run.target) and (site in behind or _was_hindered(history, run, site))}
-        if run.step == "rejoin" or (run.step == "failback" and run in promoting):
+        if run.step == "rejoin":
             behind.discard(run.source)
             if run.status not in (0, REFUSED) and _is_errant(history, promotions, run.source):
                 behind.add(run.source)

@@ -32,13 +32,13 @@ def _objection(history: History, promotions: list[Promotion], run: HookRun) -> s
     done = [h for h in earlier if _is_settled(history, h)]
     rolled_back = max((h.end for h in done if h.step == "unfence"), default=since)
     if run.step == "rejoin":
-        if run.source == primary or not any(h.step in ("promote", "failback") for h in earlier):
+        if run.source == primary or not any(h.step == "promote" for h in earlier):
             return f"{run.source} had not been replaced"
         return f"{run.source} had rejoined" if any(h.step == "rejoin" and h.source == run.source for h in done) else ""
     if run.step == "unfence":
-        return "" if any(h.step in ("fence", "failback") and h.start >= rolled_back for h in earlier) else "nothing was fenced"
+        return "" if any(h.step == "fence" and h.start >= rolled_back for h in earlier) else "nothing was fenced"
     if run.target == primary:
-        return f"{primary} was the primary" if not last or any(h.step in ("promote", "failback") and h.target == primary for h in done) else ""
+        return f"{primary} was the primary" if not last or any(h.step == "promote" and h.target == primary for h in done) else ""
     if _has_failed(history, run, rolled_back):
         return ""
     requests = _requests(history, run, rolled_back)

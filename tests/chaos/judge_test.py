@@ -36,8 +36,8 @@ def _(lab: Lab) -> None:
     switchover(status=3).takes_over(23, has_until=20).is_found("G1", "the switch went on after the daemon was killed")
     switchover().fault("crash", "east", 20.8, 30).takes_over(23, has_until=20).is_found("G1", "the primary crashed during a switch that reported success")
     switchover().fault("firewall", "east", 10, 30).takes_over(23, has_until=20).is_found("", "the primary had failed before the command")
-    Case().writes("east", 0, 21).hook("failback", 20, 25).takes_over(23, has_until=20).is_found("G1", "a failback loses writes")
-    Case().writes("east", 0, 21).hook("failback", 20, 25, status=1).takes_over(23, has_until=20).is_found("G1", "a failback promotes, and then fails")
+    Case().writes("east", 0, 21).hook("fence", 20, 21, no_loss=True).hook("promote", 22, 25, 1, no_loss=True).takes_over(23, has_until=20).is_found(
+        "G1", "a hook promotes, and then fails")
 
 
 @story("G1: a switchover loses writes only as a failover whose loss the operator has read and approved")
@@ -182,8 +182,6 @@ def _(lab: Lab) -> None:
     late = switchover()
     late.history.writes.append(Write(-1, "east", "east", 20.9, 22.5))
     late.takes_over(23).is_found("", "a write before the fence whose acknowledgement was noticed late")
-    Case().writes("east", 0, 22).hook("failback", 20, 25).takes_over(23).is_found("", "before the fence inside failback")
-    Case().writes("east", 0, 22).hook("failback", 20, 25).takes_over(23).writes("east", 24, 24.2, "east").is_found("G3", "after the promotion inside failback")
 
     def killed() -> Case:
         return Case().writes("east", 0, 20).hook("fence", 20, 21).hook("promote", 21, 22, None).hook("unfence", 23, 24).writes("east", 24, END)
@@ -215,7 +213,7 @@ def _(lab: Lab) -> None:
     answered(power_loss().takes_over(28), 27.5).is_found("", "before the answer has changed")
     answered(power_loss().takes_over(28).hook("rejoin", 41, 44), 45).is_found("", "it has rejoined")
     answered(power_loss().takes_over(28).hook("rejoin", 41, 44, 1), 45).is_found("G4", "rejoin has failed")
-    power_loss().takes_over(28, until=45).hook("failback", 44, 47, source="west", target="east").writes("east", 46, END).is_found("", "it was promoted again")
+    power_loss().takes_over(28, until=45).hook("promote", 45, 47, source="west", target="east").writes("east", 46, END).is_found("", "it was promoted again")
 
 
 @story("G5: a primary that is seen alive is not fenced automatically")

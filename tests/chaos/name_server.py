@@ -17,7 +17,7 @@ from .network import APPLICATION_PORT, NAME_SERVER, POWER_SWITCH_PORT, READER, R
 from .store import Store, wait_for
 
 WRAPPER = pathlib.Path(__file__).with_name("logged-hook")
-HOOK_TIMEOUTS = {"fence": 60, "promote": 120, "unfence": 120, "rejoin": 120, "failback": 180, "preflight": 60}
+HOOK_TIMEOUTS = {"fence": 60, "promote": 120, "unfence": 120, "rejoin": 120, "preflight": 60}
 CUT_OFF = f"""cut_off() (
     exec 8<>/dev/tcp/{ROUTER}/{POWER_SWITCH_PORT} && echo "$1" >&8 && read -r reply <&8 && [ "$reply" = off ]
 )"""

@@ -21,7 +21,7 @@ from .store import Store
 
 OLD = "old"  # the directory of the older release, below that of the programs
 # Short, because another node takes over only after the timeout of a hook.
-HOOK_TIMEOUTS = {"fence": 15, "promote": 20, "unfence": 20, "rejoin": 25, "failback": 30, "preflight": 30}
+HOOK_TIMEOUTS = {"fence": 15, "promote": 20, "unfence": 20, "rejoin": 25, "preflight": 30}
 
 
 @dataclass(frozen=True)

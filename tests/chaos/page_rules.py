@@ -89,7 +89,7 @@ def _causes(history: History) -> list[float]:
     """When something happened that may page. Of planned work, only a freeze that keeps clients at a fenced primary, and a node that is listed
     before it runs."""
     listed = [at for at, step in history.work if step.startswith("add_node reaches")][:1]
-    fences = [h for h in history.hooks if h.step in ("fence", "failback")]
+    fences = [h for h in history.hooks if h.step == "fence"]
     freezes = [c.start for c in history.commands if c.words[0] == "freeze" and c.status != 1 and any(h.start - SLACK < c.end < h.end + LATEST for h in fences)]
     faults = history.faults
     if history.is_pair:  # The parts of a fault count once, and twice if they separate the nodes.

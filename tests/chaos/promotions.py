@@ -16,14 +16,18 @@ STATEMENT = "any writes since"  # how status and approve state the loss of a pri
 class Promotion:
     run: HookRun
     old: str
-    handover: float  # from then on the old primary must not accept writes
-    cause: str       # planned, approved or automatic
+    cause: str  # planned, approved or automatic
     lost: list[Write] = field(default_factory=list)
     unread: list["Promotion"] = field(default_factory=list)  # the preceding ones whose target nobody could read: `lost` includes their losses
 
     @property
     def new(self) -> str:
         return self.run.target
+
+    @property
+    def handover(self) -> float:
+        """From then on the old primary must not accept writes."""
+        return self.run.start
 
 
 def target_of(history: History, command: Command) -> str:
@@ -41,7 +45,7 @@ def was_healthy(history: History, site: str, start: float, end: float) -> bool:
 
 def last_switch_ended(history: History, run: HookRun) -> float:
     """A switch may have the id of an earlier one that was completed or rolled back, or whose command failed with its rollback."""
-    ends = [h.end for h in history.hooks if h.step == "failback" or h.step in ("promote", "unfence") and h.status == 0]
+    ends = [h.end for h in history.hooks if h.step in ("promote", "unfence") and h.status == 0]
     ends += [c.end for c in history.commands if asks_for_switch(c) and c.status == 1
              and any(h.step == "unfence" and c.start < h.start and h.end <= c.end for h in history.hooks)]
     return max((end for end in ends if end <= run.start), default=-math.inf)
@@ -65,7 +69,7 @@ def states_unobserved_loss(approval: Command) -> bool:
 
 def cause_of(history: History, run: HookRun) -> str:
     """Who asked for the switch that this hook belongs to. What Fairway tells the hook can only make the judgement stricter."""
-    if run.no_loss or run.step == "failback":
+    if run.no_loss:
         return "planned"
     # A failover that has replaced a switchover has the same id. Its operator has accepted a stated loss.
     if any(map(states_unobserved_loss, approvals_of(history, run))):
@@ -86,16 +90,14 @@ def cause_of(history: History, run: HookRun) -> str:
 
 def find_promotions(history: History) -> list[Promotion]:
     """A hook has promoted its target if it says so, or if the target began to accept writes before the next attempt."""
-    runs = sorted((h for h in history.hooks if h.step in ("promote", "failback")), key=lambda h: h.start)
+    runs = sorted((h for h in history.hooks if h.step == "promote"), key=lambda h: h.start)
     primary, found = history.sites[0], []
     for run, next_start in zip(runs, [r.start for r in runs[1:]] + [math.inf]):
         accepted = [w.acknowledged for w in history.writes if w.site == run.target and run.start - 1 < w.acknowledged < next_start]
         began = bool(accepted) and min(accepted) > run.start and run.status != REFUSED
         if run.target == primary or not (run.status == 0 or began):
             continue
-        # failback fences and promotes in one run, so only the target's first write shows when it promoted.
-        handover = run.start if run.step == "promote" else min(accepted) if began else run.end
-        found.append(Promotion(run, primary, handover, cause_of(history, run)))
+        found.append(Promotion(run, primary, cause_of(history, run)))
         primary = run.target
     _attribute_losses(history, found)
     return found
@@ -106,7 +108,7 @@ def primary_at(history: History, promotions: list[Promotion], at: float) -> str:
 
 
 def rejoined_at(history: History, promotion: Promotion) -> float:
-    return min((h.end for h in history.hooks if h.step in ("rejoin", "failback") and h.source == promotion.old and h.status == 0
+    return min((h.end for h in history.hooks if h.step == "rejoin" and h.source == promotion.old and h.status == 0
                 and h.start >= promotion.run.start), default=math.inf)
 
 
