@@ -456,7 +456,7 @@ TEST_CASE("L18: the warning of the promote hook stands until the old primary has
     s.runs(1min);
     s.restart(5min);
     s.runs(1h);
-    CHECK(alarm_text(s, "replication_relaxed").find("Synchronous replication is off.") != std::string::npos);
+    CHECK(alarm_text(s, "replication_relaxed").find("Synchronous replication is off") != std::string::npos);
     s.revive("east");
     s.runs(1min);
     CHECK_FALSE(s.alarm("replication_relaxed"));

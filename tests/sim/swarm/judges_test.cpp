@@ -181,6 +181,7 @@ TEST_CASE("swarm: the judges of the guarantees find hooks that lie") {
 TEST_CASE("swarm: Fenced finds a stopped primary that is neither replaced nor started") {
     Event isolation = loss_of_east;
     isolation.kind = Kind::site_isolation;
+    isolation.lasts = 5min;
     check_finds(runbook_world({isolation}), lies(Step::promote), "Fenced", "no database accepts writes");
 }
 
