@@ -53,10 +53,12 @@ install_subdir('../docs', install_dir: doc)
 
 shared_hooks = ['shared.sh', 'cut_off.sh', 'on_machine.sh', 'remote_call.sh', 'read_settings.sh', 'jobs.sh', 'agents.sh', 'commands.sh',
   'fence_driver.sh', 'test-fence.sh', 'fence_test_daemon.sh', 'fence_test_machines.sh', 'fence_test_power.sh', 'fence_test_status.jq']
+boot_fence = ['boot-fence.sh', 'at_boot.sh']
 foreach product : ['postgresql', 'patroni', 'mysql']
+  linked = shared_hooks + (product == 'patroni' ? [] : boot_fence)
   programs = prefix / 'libexec' / 'fairway' / product # fairwayd looks here, whatever libexecdir is
-  install_subdir('runbooks' / product, strip_directory: true, exclude_files: shared_hooks + ['sites.conf'], install_dir: programs)
-  foreach file : shared_hooks
+  install_subdir('runbooks' / product, strip_directory: true, exclude_files: linked + ['sites.conf'], install_dir: programs)
+  foreach file : linked
     install_data('runbooks' / file, install_dir: programs)
   endforeach
   install_data('runbooks' / product / 'sites.conf', install_dir: doc / 'examples' / 'runbook' / product)

@@ -51,6 +51,21 @@ inspect_volume() { # DIRECTORY
     [[ ! $risks ]] || say "FAIRWAY_WARNING=$site: the data are on the volume $mount.$risks"
 }
 
+BOOT_FENCES=/usr/local/libexec/fairway-boot-fence # has a script for each unit; see at_boot.sh
+
+# For preflight: warns unless a boot fence for this database is installed, and can query the other servers.
+inspect_boot_fence() {
+    local script found status risk='After a failover, its old primary would accept writes when it boots'
+    for script in "$BOOT_FENCES"/*; do
+        [[ -x $script && -s /etc/systemd/system/${script##*/}.service.d/fairway-boot-fence.conf ]] || continue
+        found=$("$script" --check "$site" "$data" 2>&1) && return 0 || status=$?
+        ((status != 3)) || continue
+        say "FAIRWAY_WARNING=The boot fence of $site does not work: ${found//$'\n'/ }. $risk."
+        return
+    done
+    say "FAIRWAY_WARNING=$site has no boot fence. $risk. Install it with boot-fence.sh, which is beside the hooks."
+}
+
 # ---- For PostgreSQL and Patroni: reading WAL. Positions are numbers, and $segment_size is in bytes.
 
 lsn() { printf '%X/%X' $(($1 >> 32)) $(($1 & 0xffffffff)); }

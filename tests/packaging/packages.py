@@ -45,7 +45,7 @@ def check_installed_hooks(prefix: pathlib.Path, scratch: pathlib.Path) -> None:
         example = (prefix / "share/doc/fairway/examples/runbook" / product / "sites.conf").read_text()
         settings.write_text(example + UNREACHABLE + ("stream_host[east]=127.0.0.1\n" if product == "patroni" else ""))
         programs = sorted(path.name for path in folder.rglob("*") if path.is_file() and path.stat().st_mode & 0o111)
-        if programs != ["fence.sh", "preflight.sh", "promote.sh", "rejoin.sh", "test-fence.sh", "unfence.sh"]:
+        if programs != ["boot-fence.sh"] * (product != "patroni") + ["fence.sh", "preflight.sh", "promote.sh", "rejoin.sh", "test-fence.sh", "unfence.sh"]:
             raise Failure(f"the executable files of {folder} are {programs}")
         output = run(folder / "fence.sh", FAIRWAY_FROM="east", FAIRWAY_TO="west", **{f"FAIRWAY_{product.upper()}": str(settings)}).stdout
         if "cut off east" not in output:

@@ -413,6 +413,7 @@ preflight() { # OTHER-ADDRESS OTHER-PORT
     [[ $grants =~ (REPLICATION\ (SLAVE|REPLICA)|ALL\ PRIVILEGES)[^$'\n']*\ ON\ \*\.\* ]] || fail "$user lacks REPLICATION SLAVE on $1:$2"
 
     inspect_volume "$data"
+    inspect_boot_fence
     # A failover does not depend on it.
     [ -z "$spare" ] || problem=$(check_rebuild && inspect_command backup "$backup --backup --stream=mbstream") || true
     obtain filtered "the replication filters" filters

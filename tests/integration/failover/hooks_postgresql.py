@@ -227,7 +227,7 @@ def failed_rejoin(world: World) -> None:
 def data_path(world: World) -> None:
     east, west = world.pair()
     output = world.hook("preflight", east, west)
-    check(f"FAIRWAY_PROMOTES={west.address}:{west.port}\n" in output and not re.search("WARNING=(?!Only cut_off)", output), output)
+    check(f"FAIRWAY_PROMOTES={west.address}:{west.port}\n" in output and not re.search("WARNING=(?!Only cut_off|.*no boot fence)", output), output)
     world.hook("preflight", west, east, 1, "not the primary")
     world.hook("preflight", east, west, 1, "different servers", conf="conninfo[west]=${conninfo[east]}")
     world.hook("preflight", east, west, 1, "different servers", conf="conninfo[east]=${conninfo[west]}")

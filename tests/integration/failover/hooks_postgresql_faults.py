@@ -222,7 +222,7 @@ def preflight(world: World) -> Trial:
     east.set(SYNC, "west")
 
     def judge(status: int, output: str) -> None:
-        warnings = re.findall(r"^FAIRWAY_WARNING=(?!.*the volume|Only cut_off).*", output, re.M)
+        warnings = re.findall(r"^FAIRWAY_WARNING=(?!.*the volume|Only cut_off|.*no boot fence).*", output, re.M)
         expected = ("max_connections is 200", "is set in east but not in west", "slots of east: other.")
         check(status != 0 or (len(warnings) == len(expected) and all(text in output for text in expected)), "the warnings")
     return Trial("preflight", judge, is_repeatable=True)

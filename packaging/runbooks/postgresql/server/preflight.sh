@@ -54,6 +54,7 @@ check_site() { # OTHER_SITE ITS_CONNINFO
     inspect
     check_server
     check_peer "$@"
+    inspect_boot_fence
     read_sql "$STARTED"
     report server "${result##*$'\n'}"
     read_sql "SELECT 'enabled ' || coalesce(string_agg(name, ' '), '') FROM pg_settings WHERE setting NOT IN ('', 'off', '(disabled)')
