@@ -13,3 +13,5 @@ install -m 644 /dev/stdin /etc/fairway/known_hosts <<END
 10.1.0.7 $(cat shared/db1.pub)
 10.2.0.7 $(cat shared/db2.pub)
 END
+/usr/libexec/fairway/postgresql/boot-fence.sh east > shared/db1.boot-fence
+/usr/libexec/fairway/postgresql/boot-fence.sh west > shared/db2.boot-fence
