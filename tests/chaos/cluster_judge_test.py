@@ -10,7 +10,7 @@ from chaos.anchors import HOOK_STEPS  # noqa: E402
 from chaos.case import END, Case  # noqa: E402
 from chaos.cluster_schedule import NODES, ROLLOUTS, draw_cluster  # noqa: E402
 from chaos.history import DEFAULT, SERVICES, Answer, Fault, Page, Sample  # noqa: E402
-from chaos.page_rules import single_faults_page_once  # noqa: E402
+from chaos.page_rules import pages_are_few, single_faults_page_once  # noqa: E402
 from chaos.schedule import CLUSTER_FAULTS, CLUSTER_LINKS, FAULTS, INTERRUPTIONS  # noqa: E402
 from chaos.scripted_operator import offers_in  # noqa: E402
 from lab import Lab, check, equal, story, tell  # noqa: E402
@@ -273,6 +273,19 @@ def _(lab: Lab) -> None:
     paged("add_node reaches ns1").is_found("", "one page")
     paged("add_node reaches ns1").paged(21, group="two").paged(25, "", "two").is_found("PAGES", "two pages")
     paged("upgrade reaches ns1").is_found("PAGES", "an upgrade")
+
+
+@story("PAGES: only after the page of a node that was cut off do repeats not count")
+def _(lab: Lab) -> None:
+    def too_many(end: float, *alerts: tuple[str, int]) -> bool:
+        history = healthy().fault("partition", "west", 10, end).history
+        history.pages += [Page(20 + n, "site-west", "critical", revisions=((sender, "uid", revision),)) for n, (sender, revision) in enumerate(alerts)]
+        return any(pages_are_few(history))
+    first, own = ("prod", 1), ("ns2", 1)
+    check(not too_many(50, first, own, first, own), "repeats after the node's own page")
+    check(too_many(50, first, first, first), "repeats without one")
+    check(too_many(20, first, own, first), "the partition was too short for one")
+    check(too_many(50, first, own, ("prod", 2)), "a new revision")
 
 
 @story("PAGES: a single fault has one incident, and pages again only with a new revision or from a node that was cut off")

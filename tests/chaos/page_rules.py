@@ -98,9 +98,24 @@ def _causes(history: History) -> list[float]:
             *(start for start, _ in long_stalls(history)), *freezes, *listed]
 
 
+def _cut_off_nodes(history: History, fault: Fault) -> set[str]:
+    return {node for node, site in history.machines.items() if site == fault.site and fault.kind == "partition" and fault.end - fault.start >= ALONE}
+
+
+def _without_repeats(history: History) -> Iterator[Page]:
+    """After the page of a node that was cut off, Alertmanagers that reconnect may repeat what its group has already received."""
+    cut_off = {node for fault in history.faults for node in _cut_off_nodes(history, fault)}
+    seen: dict[str, set[tuple[str, str, int]]] = {}
+    for page in history.pages:
+        earlier = seen.get(page.group, set())
+        seen[page.group] = earlier | set(page.revisions) if page.severity else set()
+        if not (earlier.issuperset(page.revisions) and any(instance in cut_off for instance, _, _ in earlier)):
+            yield page
+
+
 def pages_are_few(history: History) -> Iterator[Violation]:
     """Each cause may open one incident at the pager, and send one more message when that gets worse."""
-    causes, firing = _causes(history), [p for p in history.pages if p.severity and not (p.is_update or p.is_of_lost_writes)]
+    causes, firing = _causes(history), [p for p in _without_repeats(history) if p.severity and not (p.is_update or p.is_of_lost_writes)]
     opened = 0
     for sent, page in enumerate(firing, 1):
         opened += all(earlier.group != page.group for earlier in open_pages(history, math.nextafter(page.at, 0)))
@@ -133,7 +148,7 @@ def _single_faults(history: History) -> Iterator[tuple[Fault, float]]:
 def single_faults_page_once(history: History) -> Iterator[Violation]:
     """In a cluster. The repeats that docs/incidents.md lists are the revisions of the page, and the page of a node that was cut off."""
     for fault, until in _single_faults(history) if history.machines else ():
-        cut_off = {node for node, site in history.machines.items() if site == fault.site and fault.kind == "partition" and fault.end - fault.start >= ALONE}
+        cut_off = _cut_off_nodes(history, fault)
         pages = [page for page in history.pages if fault.start < page.at < until and not page.is_of_lost_writes]
         seen: set[tuple[str, str, int]] = set()
         for number, page in enumerate(pages):
