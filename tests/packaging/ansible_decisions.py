@@ -345,6 +345,9 @@ def _(lab: Lab) -> None:
     script = f'declare -A host conninfo data settings start_command; fence_agent() {{ echo "$*"; }}\n{files["billing.conf"]}echo "${{data[dc-a]}}"'
     equal(run("bash", "-eu", text=script), "dc-a a fence_x /etc/fairway/fence/billing-a-1.conf outside\n/it's $here\n", "what Bash reads")
     equal((files["fence/billing-a-1.conf"], files["billing.known_hosts"]), ("ssl=1\n", "[2001:db8::1]:2222 key\n"), "the other files")
+    text = hook_settings.hook_files([server("a")], "billing.conf", ["shop.*", "it's $(a)"])["billing.conf"]
+    script = f'declare -A host conninfo data settings start_command; fence_agent() {{ :; }}\n{text}printf "%s\\n" "${{discard_unlogged[@]}}"'
+    equal(run("bash", "-eu", text=script), "shop.*\nit's $(a)\n", "the unlogged tables")
     check("Host 2001:db8::1\n    Port 2222\n" in files["billing.ssh_config"], "the port of sshd is missing")
     equal(hook_settings.variable_problems([server("n")], [server("a"), server("b")], {"password": 1234}), [], "valid variables")
     faulty = [server("a", address="db.example.com"), server("b", datacenter="", agents=[{"agent": "x", "options": {"password": "hidden\naction=on"}}, "y"])]

@@ -250,6 +250,8 @@ swap_copy() {
     rm "$copy.complete"
 }
 
+check_primary() { [ -e "$data/standby.signal" ] || check_unlogged "$conninfo" "$@"; } # NO_LOSS SETTINGS_FILE UNLOGGED_TABLE...
+
 preflight() { # OTHER-HOST OTHER-PORT
     local output program
     for program in "$bin"/{psql,pg_isready,pg_controldata,pg_waldump,pg_basebackup} sync find install; do

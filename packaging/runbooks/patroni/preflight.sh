@@ -24,6 +24,11 @@ done
 { is_standby "$to" && ! is_fenced "$to" && is_recovering "$to"; } || fail "$to is not a running standby cluster: run rejoin.sh $to $from"
 ! is_standby "$from" || is_fenced "$from" || fail "$from is a standby cluster, not the primary: check api[$from]"
 
+if has_shell "$from"; then
+    at_all "$from" 20 check_primary "$no_loss" "$configuration" "${discard_unlogged[@]}" || fail "$said"
+    [ -z "$said" ] || echo "$said"
+fi
+
 # Patroni starts a standby with the primary's values if those are higher, so only a restart may be missing.
 read -r -a limits < <(setting "$to" limits)
 i=0

@@ -18,7 +18,8 @@ further=()
 for site in "${others[@]}"; do further+=("$site" "$(parameter "$site" host)"); done
 
 problems=''
-limit=$((deadline / 2)) at "$from" preflight check_primary "$to" "${conninfo[$to]}" "${further[*]}" || problems=$problem
+limit=$((deadline / 2)) at "$from" preflight check_primary "$to" "${conninfo[$to]}" "${further[*]}" \
+    "$no_loss" "$configuration" "${discard_unlogged[@]}" || problems=$problem
 server=${fact[server]:-} peer=${fact[peer]:-} slots=${fact[slots]:-} enabled=${fact[enabled]:-}
 at "$to" preflight check_target "$from" "${conninfo[$from]}" "${fact[limits]:-}" "${fact[standby_names]:-}" "$no_loss" ||
     problems+=${problems:+ }$problem
@@ -32,6 +33,6 @@ for setting in $enabled; do [[ " ${fact[enabled]:-} " == *" $setting "* ]] || la
 [[ ! $lacking ]] || echo "FAIRWAY_WARNING=These are set in $from but not in $to, so a switch turns them off: $lacking. Set them in $to."
 
 left_behind=''
-for slot in $slots; do [[ $slot == "${fact[slot]}" ]] || left_behind+=${left_behind:+, }$slot; done
+for slot in $slots; do [[ " ${fact[slot]} ${fact[synchronized]:-} " == *" $slot "* ]] || left_behind+=${left_behind:+, }$slot; done
 [[ ! $left_behind ]] ||
     echo "FAIRWAY_WARNING=A switch does not move these replication slots of $from: $left_behind. Their consumers need new slots in $to."

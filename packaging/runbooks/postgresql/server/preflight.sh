@@ -65,7 +65,7 @@ check_site() { # OTHER_SITE ITS_CONNINFO
 archive_is_current() { waiting=("$data"/pg_wal/archive_status/*.ready); ((${#waiting[@]} == 0)); }
 
 # Reports the slots that no further site uses. A site is recognized by its name or its address.
-check_primary() { # TARGET ITS_CONNINFO FURTHER_SITES
+check_primary() { # TARGET ITS_CONNINFO FURTHER_SITES NO_LOSS SETTINGS_FILE UNLOGGED_TABLE...
     check_site "$1" "$2"
     [[ $role == primary ]] || fail "the server in $data is a standby, not the primary. Set host and conninfo to the primary's machine."
     report limits "$limits"
@@ -75,10 +75,7 @@ check_primary() { # TARGET ITS_CONNINFO FURTHER_SITES
          WHERE NOT temporary AND (slot_type = 'logical' OR NOT ARRAY[slot_name::text, application_name, host(client_addr)] && string_to_array('$3', ' ', ''))" ||
         fail "cannot read the replication slots: $result"
     report slots "${result##*slots }"
-    # Only an unlogged relation has an initialization fork.
-    if compgen -G "$data/base/*/*_init" >/dev/null || compgen -G "$data/pg_tblspc/*/PG_${version}_*/*/*_init" >/dev/null; then
-        say "FAIRWAY_WARNING=The database in $site has unlogged tables. They are not replicated, so they are empty after a switch."
-    fi
+    check_unlogged "$login" "${@:4}"
     within 3 archive_is_current ||
         say "FAIRWAY_WARNING=${#waiting[@]} WAL files in $site wait for the archive. A switch can leave a gap in it; then take a new base backup."
     say "$site is ready ($role)"
@@ -89,6 +86,11 @@ check_target() { # PRIMARY ITS_CONNINFO ITS_LIMITS ITS_STANDBY_NAMES NO_LOSS
     check_site "$1" "$2"
     read_configured value primary_slot_name
     report slot "$value"
+    if ((version >= 17)); then
+        read_sql "SELECT 'slots ' || coalesce(string_agg(slot_name, ' '), '') FROM pg_replication_slots
+                  WHERE synced AND NOT temporary AND invalidation_reason IS NULL AND current_setting('sync_replication_slots')::bool"
+        report synchronized "${result##*slots }"
+    fi
     if [[ $3 ]]; then
         ! limits_differ '<' "$3" || fail "$result, so it cannot replay WAL. Raise that, and restart it."
         ! limits_differ '>' "$3" || say "FAIRWAY_WARNING=$site: $result. After a switch, $1 cannot rejoin until that is raised there."

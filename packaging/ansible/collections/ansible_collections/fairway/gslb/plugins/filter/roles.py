@@ -9,9 +9,9 @@ from typing import Any
 from ..plugin_utils import etcd_plan, hook_settings, order
 
 
-def encoded_hook_files(servers: Sequence[hook_settings.Host], settings: str) -> dict[str, str]:
+def encoded_hook_files(servers: Sequence[hook_settings.Host], settings: str, unlogged: Sequence[str]) -> dict[str, str]:
     """In Base64, so that Ansible never takes a password for a template."""
-    return {name: base64.b64encode(text.encode()).decode() for name, text in hook_settings.hook_files(servers, settings).items()}
+    return {name: base64.b64encode(text.encode()).decode() for name, text in hook_settings.hook_files(servers, settings, unlogged).items()}
 
 
 def hosts(names: Sequence[str], hostvars: Any) -> list[dict[str, Any]]:

@@ -69,7 +69,7 @@ def _option(value: Any) -> str:
     return str(int(value) if isinstance(value, bool) else value)
 
 
-def hook_files(servers: Sequence[Host], settings: str) -> dict[str, str]:
+def hook_files(servers: Sequence[Host], settings: str, unlogged: Sequence[str] = ()) -> dict[str, str]:
     """By their names in /etc/fairway. `settings` is that of the settings file."""
     stem = settings.removesuffix(".conf")
     known_hosts, ssh_config = f"{stem}.known_hosts", f"{stem}.ssh_config"
@@ -77,6 +77,8 @@ def hook_files(servers: Sequence[Host], settings: str) -> dict[str, str]:
     lines = ["# Written by the role fairway.gslb.postgresql, which replaces any change.",
              f"remote=(ssh -F {quote(str(DIRECTORY / ssh_config))} -i {DIRECTORY}/runbook_key -o BatchMode=yes -o ConnectTimeout=5 -o ServerAliveInterval=3)",
              f"bin={quote(servers[0]['postgresql']['bin'])}"]
+    if unlogged:
+        lines.append(f"discard_unlogged=({' '.join(map(quote, unlogged))})")
     for server in servers:
         site, address, facts, port = server["datacenter"], server["address"], server["postgresql"], server["sshd"]["port"]
         known = address if port == 22 else f"[{address}]:{port}"

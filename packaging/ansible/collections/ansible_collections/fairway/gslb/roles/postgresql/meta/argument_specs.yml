@@ -31,6 +31,11 @@ argument_specs:
         description: The name of the hooks' settings file. A second database needs another.
         type: str
         default: postgresql.conf
+      fairway_discard_unlogged:
+        description: The unlogged tables that a switchover may empty, as C(DATABASE.SCHEMA.TABLE). C(*) matches any text.
+        type: list
+        elements: str
+        default: []
       fairway_address:
         description: For each host, the IP address that the other machines see. The default is ansible_host.
         type: str

@@ -77,6 +77,7 @@
   ansible.builtin.set_fact:
     _fairway_generated: "{{ _fairway_generated | default({}) | combine({fairway_postgresql_settings: files}) }}"
   vars:
-    files: "{{ {} if fairway_databases | intersect(_fairway_left_out) else _fairway_servers | fairway.gslb.hook_files(fairway_postgresql_settings) }}"
+    files: "{{ {} if fairway_databases | intersect(_fairway_left_out)
+      else _fairway_servers | fairway.gslb.hook_files(fairway_postgresql_settings, fairway_discard_unlogged) }}"
   no_log: true
   when: inventory_hostname in fairway_name_servers and _fairway_has_hooks

@@ -1,0 +1,1 @@
+../unlogged.sh
