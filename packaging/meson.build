@@ -54,7 +54,7 @@ install_subdir('../docs', install_dir: doc)
 shared_hooks = ['shared.sh', 'cut_off.sh', 'on_machine.sh', 'remote_call.sh', 'read_settings.sh', 'jobs.sh', 'agents.sh', 'commands.sh',
   'fence_driver.sh', 'test-fence.sh', 'fence_test_daemon.sh', 'fence_test_machines.sh', 'fence_test_power.sh', 'fence_test_status.jq']
 boot_fence = ['boot-fence.sh', 'at_boot.sh']
-postgres_hooks = ['unlogged.sh']
+postgres_hooks = ['lost_writes.sh', 'unlogged.sh']
 foreach product : ['postgresql', 'patroni', 'mysql']
   linked = shared_hooks + (product == 'patroni' ? [] : boot_fence) + (product == 'mysql' ? [] : postgres_hooks)
   programs = prefix / 'libexec' / 'fairway' / product # fairwayd looks here, whatever libexecdir is

@@ -98,15 +98,6 @@ read_wal() { # DIRECTORY TIMELINE POSITION [OPTION...]
     return 1
 }
 
-commits_in() { read_wal "$@" -r Transaction | awk '/ desc: COMMIT/ { n++ } END { print n + 0 }'; }
-
-# Prints a number, or `unknown`.
-count_commits() { # DIRECTORY TIMELINE POSITION
-    local count=unknown
-    retried capture count commits_in "$@" || say "$site: the lost commits cannot be counted: $errors" >&2
-    echo "$count"
-}
-
 # ---- For rejoin with PostgreSQL and Patroni: a standby that waits for WAL which neither its primary nor its archive has
 # These functions read the process titles, because a server that has been rewound accepts no connection until it has that WAL.
 

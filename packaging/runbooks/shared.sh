@@ -63,6 +63,13 @@ at_most() { # SECONDS RESERVE
     echo $((seconds > $1 ? $1 : seconds > 1 ? seconds : 1))
 }
 
+# For rejoin with PostgreSQL and Patroni: prints the command that rewinds a site without keeping a copy of its data.
+discard_command() { # VARIABLE that names the settings file, SITE, [OPTION]
+    printf 'runuser -u %q -- ' "$(id -un)"
+    [[ ! ${!1:-} ]] || printf 'env %s=%q ' "$1" "$configuration"
+    printf '%q %s--discard %q %q' "$hooks_directory/rejoin.sh" "${3:+$3 }" "$2" "$to"
+}
+
 hook() { FAIRWAY_SECONDS_LEFT=$(left) "$hooks_directory/$1.sh" "${@:2}"; } # NAME [ARGUMENT...]
 
 # shellcheck source=remote_call.sh

@@ -4,6 +4,8 @@ export LC_ALL=C PGCONNECT_TIMEOUT=5
 
 data=${data%/}
 control=$data/global/pg_control copy=$data.fairway-copy
+# A link to the directory of the latest save_wal.
+diverged=$data.fairway-diverged
 [ -x "$bin/pg_ctl" ] || fail "there is no $bin/pg_ctl: correct bin"
 
 psql() { "$bin/psql" -XAtqw -v ON_ERROR_STOP=1 "$@"; }
@@ -146,15 +148,18 @@ oldest_segment() {
 
 report_missing_wal() { ! lacks_wal "$1" processes || echo "$machine lacks WAL"; } # OLDEST segment of the primary
 
+reach() { require_reachable "host=$1 port=$2 $replication"; } # HOST PORT
+
 switch_points() { awk '$1 ~ /^[0-9]+$/ { print $1, $2 }'; }
 
 # Copies the WAL from the point where this server's history leaves the primary's. Prints "needs a copy" if pg_rewind cannot
-# work, because this server has a timeline whose number the primary has used as well.
+# work, because this server has a timeline whose number the primary has used as well, and "may have lost writes" unless it has none.
 save_wal() { # HOST PORT FENCED
     local system timeline theirs='' own=1 ours='' file line fork='' foreign='' saved segment_size first magic commits=unknown
+    local position files=()
     [ ! -e "$copy.complete" ] || { echo "$machine needs a copy"; return 0; }
-    line=$(walsender "$1" "$2" IDENTIFY_SYSTEM 2>&1) || fail "$line"
-    IFS='|' read -r system timeline _ < <(echo "$line")
+    line=$(walsender "$1" "$2" IDENTIFY_SYSTEM 2>&1) || { reach "$1" "$2"; fail "$line"; }
+    IFS='|' read -r system timeline position _ < <(echo "$line")
     obtain line "the control file" control_value 'Database system identifier'
     [ "$system" = "$line" ] || fail "the primary is another database system"
     ((timeline == 1)) || theirs=$(walsender "$1" "$2" "TIMELINE_HISTORY $timeline" | sed '1s/^[^|]*|//' | switch_points)
@@ -179,21 +184,39 @@ save_wal() { # HOST PORT FENCED
     obtain segment_size "the control file" control_value 'Bytes per WAL segment'
     first=$(segment_at "$own" "${fork:-0}")
 
-    saved=$data.diverged-$(date -u +%Y%m%dT%H%M%SZ)
-    rm -rf "$data.diverged-partial"
-    mkdir -m 700 "$data.diverged-partial" || fail "cannot save the divergent WAL beside $data"
     for file in "$data"/pg_wal/*; do
         line=${file##*/}
         [[ $line == *.history || ($line =~ ^[0-9A-F]{24}(\.partial)?$ && ! ${line:8:16} < ${first:8}) ]] || continue
         # Skips segments that were only allocated for later use.
         if [[ $line != *.history ]] && magic=$(head -c 2 "$file" | tr -d '\0') && [[ ! $magic ]]; then continue; fi
-        cp -p "$file" "$data.diverged-partial/" || fail "cannot save the divergent WAL beside $data"
+        files+=("$file")
     done
-    { sync -f "$data.diverged-partial" && mv -T "$data.diverged-partial" "$saved"; } || fail "cannot save the divergent WAL in $saved"
-    echo "the divergent WAL of $machine is in $saved${foreign:+; it needs a copy}"
     # pg_waldump reads one timeline.
-    if [[ ! $foreign && $fork && -e $saved/$first ]]; then commits=$(count_commits "$saved" "$own" "$fork"); fi
-    echo "FAIRWAY_LOST_COMMITS=$commits $saved"
+    if [[ ! $foreign && $fork && -e $data/pg_wal/$first ]]; then commits=$(count_commits "$data/pg_wal" "$own" "$fork"); fi
+    position=$((16#${position%/*} << 32 | 16#${position#*/}))
+    { choose_directory "$data.diverged-" "$(date -u +%Y%m%dT%H%M%SZ)" "$system $own $fork" "${files[@]}" && cp -p "${files[@]}" "$saved/" &&
+        echo "$commits" >"$saved/commits" && echo $((position - ${fork:-$position})) >"$saved/backlog" &&
+        ln -sfn "$saved" "$diverged" && sync -f "$saved"; } || fail "cannot save the divergent WAL beside $data"
+    [[ $commits == 0 ]] || echo "$machine may have lost writes;"
+    echo "the divergent WAL of $machine is in $saved${foreign:+; it needs a copy}"
+}
+
+# Patroni would restart a server that is only stopped. The caller enables it again.
+save_data() { # DISCARDS
+    local saved
+    obtain saved "the link $diverged" readlink "$diverged"
+    if [[ $1 ]]; then
+        rm -rf "$saved/data.partial"
+    elif [[ $(<"$saved/commits") != 0 && ! -d $saved/data ]]; then
+        disable 0 >/dev/null
+        keep_copy "$saved" "$(<"$saved/backlog")"
+    fi
+}
+
+report_saved() { # IS_COMPLETE
+    local saved
+    obtain saved "the link $diverged" readlink "$diverged"
+    report_lost_commits "$saved" "${1:+$saved}"
 }
 
 # pg_rewind stops halfway at a file that it cannot write, such as a TLS key with mode 0400. It replaces or removes such a file, so a
@@ -222,8 +245,8 @@ begin_recovery() {
     rm -r "$scratch" "$copy/postmaster.opts"
 }
 
-fetch_copy() { # HOST PORT
-    local file output tablespaces devices
+fetch_copy() { # HOST PORT DISCARDS
+    local file output tablespaces devices files
     [ ! -e "$copy.complete" ] || return 0
     obtain tablespaces "the tablespaces" ls -A "$data/pg_tblspc"
     obtain devices "the volume of $data" stat -c %d "$data" "$data/.."
@@ -231,7 +254,14 @@ fetch_copy() { # HOST PORT
         fail "it needs a fresh copy of the primary, which the hook cannot put in place with tablespaces, links or a mount point: use pg_basebackup"
     "$bin/pg_ctl" stop -D "$copy" -s -m immediate >/dev/null 2>&1 || true # left by a hook that was killed
     rm -rf "$copy"
-    output=$("$bin/pg_basebackup" -w -d "host=$1 port=$2 $replication" -D "$copy" -c fast -X stream 2>&1) || fail "$output"
+    if [[ $3 ]]; then
+        disable 0 >/dev/null
+        rm -rf "${data:?}"/base/*
+    else
+        obtain files "the files of $data" list_files "$data"
+        require_room "${data%/*}/" "$(bytes_of "$files")" "$(bytes_of "$files")" 0
+    fi
+    output=$("$bin/pg_basebackup" -w -d "host=$1 port=$2 $replication" -D "$copy" -c fast -X stream 2>&1) || { reach "$1" "$2"; fail "$output"; }
     for file in "$data"/*.conf "$data"/*.conf.backup "$data"/*.{crt,key} "$data/patroni.dynamic.json"; do
         [ ! -e "$file" ] || cp -pf "$file" "$copy/"
     done
@@ -240,12 +270,21 @@ fetch_copy() { # HOST PORT
     touch "$copy.complete"
 }
 
-swap_copy() {
+# After save_wal, the old data directory becomes the copy with the lost writes.
+swap_copy() { # DISCARDS HAS_DIVERGED
     local saved
     saved=$data.replaced-$(date -u +%Y%m%dT%H%M%SZ)
+    if [[ $2 && -d $diverged && ! -e $diverged/data ]]; then saved=$(readlink "$diverged")/data; fi
     if [ -d "$copy" ]; then
-        [ ! -e "$data" ] || { mv -T "$data" "$saved" && echo "the old data directory of $machine is $saved"; }
+        # Patroni would fill a directory that is missing or empty, so nothing comes between the two.
+        [ ! -e "$data" ] || mv -T "$data" "$saved"
         mv -T "$copy" "$data"
+        if [[ $1 ]]; then
+            rm -rf "$saved"
+        elif [ -e "$saved" ]; then
+            isolate "$saved" || fail "cannot write the settings of the old data directory, which is now $saved"
+            echo "the old data directory of $machine is $saved"
+        fi
     fi
     rm "$copy.complete"
 }
@@ -254,7 +293,7 @@ check_primary() { [ -e "$data/standby.signal" ] || check_unlogged "$conninfo" "$
 
 preflight() { # OTHER-HOST OTHER-PORT
     local output program
-    for program in "$bin"/{psql,pg_isready,pg_controldata,pg_waldump,pg_basebackup} sync find install; do
+    for program in "$bin"/{psql,pg_isready,pg_controldata,pg_waldump,pg_basebackup} sync find install flock; do
         [[ -x $(type -P "$program") ]] || fail "$program is missing or not executable: install it"
     done
     [[ -w $data && -w ${data%/*} ]] || fail "$data and its parent must be writable, for the fence and for divergent WAL"

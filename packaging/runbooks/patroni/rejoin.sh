@@ -1,17 +1,23 @@
 #!/bin/bash
 # Hook `rejoin`, or by hand as rejoin.sh FROM TO: makes the old cluster a standby cluster of the new primary.
 #
-# WAL that only the old cluster has is first saved beside each data directory, which needs a shell on the machines. Then
-# Patroni rewinds the members. Where pg_rewind cannot work, they get a fresh copy and the old directories are kept.
+# A member with commits that the new primary lacks first gets a copy beside its data directory, which needs a shell on the machines.
+# Then Patroni rewinds the members. Where pg_rewind cannot work, they get a fresh copy and the old directories are kept.
 # rejoin.sh --new-copy FROM TO gives them a fresh copy in any case.
-new_copy=''
-if [ "${1:-}" = --new-copy ]; then new_copy=1 && shift; fi
+# rejoin.sh --discard FROM TO keeps no old data, so the rows that only FROM has are lost for good.
+# Exit status 113: run it again, because a site is unreachable, FROM cannot connect to TO yet, or the copy is not finished.
+new_copy='' fairway_discards=''
+while [[ ${1:-} == --new-copy || ${1:-} == --discard ]]; do
+    if [ "$1" = --new-copy ]; then new_copy=1; else fairway_discards=1; fi
+    shift
+done
 if [ $# -eq 2 ]; then export FAIRWAY_FROM=$1 FAIRWAY_TO=$2; fi
 unset FAIRWAY_NO_LOSS
 set -euo pipefail
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "$0")")/common.sh"
-[ -n "$from" ] || fail "usage: rejoin.sh [--new-copy] FROM TO"
+[ -n "$from" ] || fail "usage: rejoin.sh [--new-copy] [--discard] FROM TO"
+fairway_discard_command=$(discard_command FAIRWAY_PATRONI "$from" ${new_copy:+--new-copy})
 [[ ! $new_copy ]] || has_shell "$from" || fail "a new copy needs host[$from] in $configuration"
 
 # Fairway retries a refusal. After a failure the old primary would stay writable.
@@ -49,28 +55,61 @@ fi
 has_settled() { look "$from" && is_recovering "$from"; }
 source=("${stream_host[$to]}" "$stream_port")
 
+give_up() { # STATUS of at_all, MESSAGE
+    (($1 != 113)) || refuse "$2"
+    fail "$2"
+}
+
+if has_shell "$from" && ! streams "$from" "$to"; then
+    at_all "$from" 15 reach "${source[@]}" || (($? != 113)) || refuse "$said"
+fi
+
 # All members stop before any starts again, so that none follows a member with the old data.
-replace_data() { at_all "$from" 86400 fetch_copy "${source[@]}" && at_all "$from" 30 disable && at_all "$from" 30 swap_copy; }
+replace_data() { # [HAS_DIVERGED]
+    at_all "$from" 86400 fetch_copy "${source[@]}" "$fairway_discards" && at_all "$from" 30 disable &&
+        at_all "$from" 3600 swap_copy "$fairway_discards" "${1:-}"
+}
+
+# Whatever becomes of the copies, the members start again. The reserve is for that.
+copy_data() {
+    local status=0 output
+    echo "FAIRWAY_PROGRESS=copying the data directories of $from"
+    at_all "$from" "$(at_most 86400 10)" save_data "$fairway_discards" || status=$?
+    output=$said
+    at_all "$from" 15 enable || return
+    said=$output
+    ((status == 0)) || return "$status"
+    await "$(at_most 45 30)" has_settled || true
+}
+
+stay_fenced() { # STATUS of at_all
+    local cause=$said
+    ! at_all "$from" 10 report_saved '' || echo "$said"
+    give_up "$1" "$from stays fenced. $cause"
+}
 
 if [[ $new_copy ]]; then
-    replace_data || fail "$said"
+    replace_data || give_up $? "$said"
     echo "$said"
     { await 10 look "$from" && { points_at "$from" "$to" || point_at "$from" "$to"; }; } || fail "cannot change the configuration of $from: $said"
 elif ! points_at "$from" "$to" && ! streams "$from" "$to"; then
     await "$(at_most 45 30)" has_settled || true
     if ! can_follow "$from" "$to"; then
         has_shell "$from" ||
-            fail "$from may have writes that $to lacks, and stays fenced: set host[$from] in $configuration, so that the hook can save its WAL"
+            fail "$from may have writes that $to lacks, and stays fenced: set host[$from] in $configuration, so that the hook can save them"
         { read_history "$from" && read_history "$to"; } || fail "$said"
-        at_all "$from" 3600 save_wal "${source[@]}" "$(! is_fenced "$from" || echo 1)" || fail "$said; $from stays fenced"
+        at_all "$from" 3600 save_wal "${source[@]}" "$(! is_fenced "$from" || echo 1)" || give_up $? "$from stays fenced. $said"
         saved=$said timeline=$(of_leader "$from" timeline)
         echo "$saved"
         if [[ $saved == *'needs a copy'* ]] || ! is "$from" use_pg_rewind || has_own_timeline "$from" "$to" "${timeline:-1}"; then
-            replace_data || fail "$said; $from stays fenced"
+            replace_data 1 || stay_fenced $?
         else
-            at_all "$from" 60 make_writable || fail "$said; $from stays fenced"
+            [[ $saved != *'may have lost writes'* ]] || copy_data || stay_fenced $?
+            at_all "$from" 60 make_writable || stay_fenced $?
         fi
         [ -z "$said" ] || echo "$said"
+        at_all "$from" 10 report_saved 1 || fail "$from stays fenced. $said"
+        echo "$said"
     else
         echo FAIRWAY_LOST_COMMITS=0
     fi

@@ -5,6 +5,7 @@ import re
 import textwrap
 from dataclasses import dataclass
 
+from lab import lost_rows
 from lab.network import partition
 
 from ..history import History
@@ -84,7 +85,7 @@ class Walkthrough(Scenario):
         self.world.restore("east", faults)
         self._show_page("lost-writes", "The only copy")
         self._await_standby("east")
-        self._show("saved-wal", "ls /var/lib/postgresql/15/main.diverged/*/pg_wal", host="db1")
+        self._read_lost_orders()
         self.expect("MANUAL", "status counts recent answers",
                     lambda: self.clients.sample("ns2") and self.survivor.endpoint("west").get("observed_share") == 1, RECOVERY)
         self._show("rejoined", "fairwayctl status shop")
@@ -103,6 +104,12 @@ class Walkthrough(Scenario):
         for order in range(LOST_ORDERS):
             result = self.applications.ask("east", f"INSERT INTO orders VALUES ({order}, '')")
             self.expect("MANUAL", "east acknowledges an order", lambda: result is not None, 0, needed=True)
+
+    def _read_lost_orders(self) -> None:
+        copy = re.findall(r"/var/lib/\S+/data", self.output["lost-writes"])[0]
+        result = self.world.machines["db1"].run("runuser", "-l", "postgres", "-c", lost_rows.commands(copy))
+        self.expect("MANUAL", "the manual's commands print the lost orders",
+                    lambda: result.stdout.split() == [str(order) for order in range(LOST_ORDERS)], 0)
 
     def _configure(self, text: str) -> None:
         for node in self.nodes.values():

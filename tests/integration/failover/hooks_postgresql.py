@@ -36,7 +36,7 @@ def saved_commits(output: str) -> int:
     assert found, f"the hook names no copy of the WAL:\n{output}"
     check("data/" not in found[2], "the copy is outside the data directory")
     dump = subprocess.run([f"{BIN}/pg_waldump", "-p", found[2], "-s", found[1], "-r", "Transaction"], capture_output=True, text=True)
-    check(f"FAIRWAY_LOST_COMMITS={dump.stdout.count('COMMIT')} {found[2]}\n" in output, f"the hook reports their number:\n{output}")
+    check(f"FAIRWAY_LOST_COMMITS={dump.stdout.count('COMMIT')} {found[2].removesuffix('pg_wal')}data\n" in output, f"the hook reports their number:\n{output}")
     return dump.stdout.count("COMMIT")
 
 
@@ -612,18 +612,22 @@ def third_ahead(world: World) -> None:
     east.sql("INSERT INTO rows VALUES (-1)")
     north.replicates(east)
     east.power_off()
-    check(saved_commits(world.hook("promote", east, west, 0, "FAIRWAY_WARNING=")) == 2, "what only north had is saved")
-    west.shows(SYNC, "ANY 1 (east, north)")
-    north.replicates(west)
+    world.hook("promote", east, west, 0, "FAIRWAY_WARNING=")
+    west.shows(SYNC, "")
     east.boot()
-    world.hook("rejoin", east, west, SUPERSEDED=1)
+    output = world.hook("rejoin", east, west, SUPERSEDED=1)
+    check(saved_commits(output[output.index("the WAL that only north had"):]) == 2, "what only north had is saved")
     west.shows(SYNC, "ANY 2 (east, north)")
+    north.replicates(west)
     east.replicates(west)
     west.set(SYNC, "")
     east.set(SYNC, "ANY 1 (west, north)")
     world.hook("fence", west, east, NO_LOSS=1)
     check("WARNING" not in world.hook("promote", west, east, NO_LOSS=1), "nothing is relaxed while north can confirm")
     north.replicates(east)
+    east.set(SYNC, "ANY 2 (west, north)")
+    world.hook("promote", west, east, 0, "FAIRWAY_WARNING=")
+    east.shows(SYNC, "ANY 1 (west, north)")
 
 
 @story("a cascading standby keeps its upstream server, and a third site that is down stops no switch")

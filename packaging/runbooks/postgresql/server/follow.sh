@@ -4,6 +4,7 @@
 # The arguments come from `remember_primary` in ../common.sh.
 meet_primary() {
     leader=$1 source=$2 leader_system=$3 leader_timeline=$4 leader_history=$5 leader_position=$6 leader_names=$7 leader_slot=$8
+    discards='' is_rewound=''
     begin_change
 }
 
@@ -48,6 +49,9 @@ wal_is_gone() {
     oldest=$(query "$source" "SELECT min(substr(name, 9) COLLATE \"C\") FROM pg_ls_dir('pg_wal', true, false) AS name
                               WHERE name ~ '^[0-9A-F]{24}$'" 2>/dev/null) && [[ $oldest ]] && lacks_wal "$oldest" list_processes
 }
+
+# Fairway ignores the lost commits that a refusal reports, and the next run after a rewind would not report them again.
+require_source() { [[ $is_rewound ]] || require_reachable "$source"; }
 
 fail_for_wal() { fail "the database needs WAL that $leader has removed. $(new_copy_advice)"; }
 
@@ -95,7 +99,7 @@ attach() { # SLOT to use if the server names none
     if [[ $slot ]]; then
         result=$(query "$source" "SELECT pg_create_physical_replication_slot('$slot', true)
                                   WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '$slot')" 2>&1) ||
-            fail "cannot create the replication slot $slot in $leader: $result"
+            { require_source; fail "cannot create the replication slot $slot in $leader: $result"; }
     fi
     remove_fence_settings
     remove_promotion_settings
@@ -111,9 +115,10 @@ rewind_if_diverged() {
     rewind
 }
 
-rejoin() { # PRIMARY... SUPERSEDED
+rejoin() { # PRIMARY... SUPERSEDED DISCARDS
     local default_slot=''
     meet_primary "$@"
+    discards=${10}
     if rewind_interrupted; then
         resume_rewind
     elif [[ $role != standby ]]; then
@@ -135,6 +140,7 @@ rejoin() { # PRIMARY... SUPERSEDED
             reload
         fi
     else
+        require_source
         find_divergence
         if superseded && [[ $diverged == no ]]; then say FAIRWAY_LOST_COMMITS=0; fi
         rewind_if_diverged
@@ -145,7 +151,8 @@ rejoin() { # PRIMARY... SUPERSEDED
         fi
         attach "$default_slot"
         report doing "waiting for it to stream"
-        within $((seconds - SECONDS - 5)) streams_or_died || fail "the database is a standby, but does not stream from $leader. Read its log."
+        within $((seconds - SECONDS - 8)) streams_or_died ||
+            { require_source; fail "the database is a standby, but does not stream from $leader. Read its log."; }
     fi
     say "the database of $site streams from $leader"
     report name "$name"
@@ -162,7 +169,7 @@ streams_or_died() {
 may_receive() { ! sql_true 'SELECT count(*) = 0 FROM pg_stat_wal_receiver'; }
 
 # For a further standby. One that gets the new timeline through a cascade keeps its upstream server.
-redirect() { # PRIMARY...
+redirect() { # PRIMARY... MAY_REWIND
     meet_primary "$@"
     [[ $role == standby ]] || fail "the database is not a standby."
     [[ $postmaster ]] || fail "the database does not run."
@@ -177,6 +184,8 @@ redirect() { # PRIMARY...
     fi
     # It may have received more in that time.
     [[ $diverged == yes ]] || find_divergence
+    # The copy before a rewind can take hours, for which a promotion must not wait.
+    [[ $diverged == no || $9 ]] || fail "the database has WAL that $leader lacks."
     rewind_if_diverged
     attach ''
     report slot "$slot"

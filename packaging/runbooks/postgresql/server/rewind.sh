@@ -1,5 +1,6 @@
-# shellcheck shell=bash disable=SC2154
-# Runs on the machine of a fenced server that has or may have WAL beyond $fork: saves that WAL, then runs pg_rewind.
+# shellcheck shell=bash disable=SC2154,SC2034
+# Runs on the machine of a fenced server that has or may have WAL beyond $fork: saves that WAL and a copy of the data, then
+# runs pg_rewind.
 #
 # pg_rewind removes standby.signal and overwrites the configuration, so the usual fence does not hold while it runs. Instead the data
 # directory gets the mode bit o+w, with which PostgreSQL refuses to start. Without o+x that bit grants nothing.
@@ -31,22 +32,21 @@ find_divergent_segments() {
 
 # Creates $copy with the divergent WAL and this site's configuration files.
 save_wal() {
-    local files file own=() real_saved real_data
+    local files file own=() real_saved real_data name saved
     find_divergent_segments
     for file in "$data"/*.{conf,crt,key,pem,crl} "$data/conf.d" "$data/postmaster.opts"; do [[ ! -e $file ]] || own+=("$file"); done
     obtain real_saved "the path $saved_wal" realpath -m "$saved_wal"
     obtain real_data "the path $data" realpath "$data"
     [[ $real_saved/ != "$real_data"/* ]] || fail "saved_wal lies inside the data directory. The server stays fenced. Change it."
-    printf -v copy '%s/%(%Y%m%dT%H%M%S)T-timeline-%s' "$saved_wal" -1 "$timeline"
+    printf -v name '%(%Y%m%dT%H%M%S)T-timeline-%s' -1 "$timeline"
     report doing "saving the divergent WAL"
-    { (umask 077 && mkdir -p "$copy/pg_wal" "$copy/configuration") && cp "${files[@]}" "$data"/pg_wal/*.history "$copy/pg_wal" &&
+    { choose_directory "$saved_wal/" "$name" "$system $timeline $fork" "${files[@]}" && copy=$saved &&
+        (umask 077 && mkdir -p "$copy/pg_wal" "$copy/configuration") && cp "${files[@]}" "$data"/pg_wal/*.history "$copy/pg_wal" &&
         count_commits "$data/pg_wal" "$timeline" "$fork" >"$copy/commits" &&
-        cp -a "${own[@]}" "$copy/configuration" && ln -sfn "$copy" "$saved_wal/unfinished" &&
+        cp -a --remove-destination "${own[@]}" "$copy/configuration" && ln -sfn "$copy" "$saved_wal/unfinished" &&
         find "$saved_wal" "$copy" "$copy"/{pg_wal,configuration} -maxdepth 1 \( -type f -o -type d \) -exec sync {} +; } ||
         fail "the divergent WAL cannot be copied to $saved_wal. The server stays fenced. Make room there or set saved_wal, and run rejoin again."
 }
-
-report_lost_commits() { say "FAIRWAY_LOST_COMMITS=$(cat "$copy/commits" 2>/dev/null || echo unknown) $copy/pg_wal"; }
 
 replayed_all() { read_control; [[ $state == 'in archive recovery' ]] || stopped; }
 
@@ -92,10 +92,26 @@ make_writable() {
     done < <(find "$data/" "$data/pg_wal/" "$data"/pg_tblspc/*/PG_*/ \( -type f -o -type d \) ! -writable -print0)
 }
 
+save_data() {
+    local position commits
+    read -r commits <"$copy/commits"
+    if [[ $discards ]]; then
+        rm -rf "$copy/data.partial"
+    elif [[ $commits != 0 ]]; then
+        say "FAIRWAY_PROGRESS=copying the data directory of $site to $copy"
+        number position "$leader_position"
+        # If the copy fails, the rows are still in the data directory.
+        trap 'report_lost_commits "$copy"' EXIT
+        keep_copy "$copy" $((position - fork))
+        trap - EXIT
+    fi
+    report_lost_commits "$copy" "$copy/pg_wal"
+}
+
 rewind() {
     save_wal
     say "the WAL that only $site had, from $(lsn "$fork") on, is saved in $copy/pg_wal"
-    report_lost_commits
+    save_data
     recover
     if ! replayed_beyond_fork; then
         rm "$saved_wal/unfinished"
@@ -103,7 +119,10 @@ rewind() {
         return
     fi
     report doing "running pg_rewind"
-    run_pg_rewind --dry-run || fail "pg_rewind cannot rewind it: $output. The server stays fenced. Fix that and run rejoin again, or replace it. $(new_copy_advice)"
+    if ! run_pg_rewind --dry-run; then
+        require_source
+        fail "pg_rewind cannot rewind it: $output. The server stays fenced. Fix that and run rejoin again, or replace it. $(new_copy_advice)"
+    fi
     make_writable
     chmod o=w "$data"
     sync "$data"
@@ -113,7 +132,8 @@ rewind() {
 resume_rewind() {
     copy=$(readlink "$saved_wal/unfinished")
     say "continuing an interrupted rewind; the WAL that only $site had is saved in $copy/pg_wal"
-    report_lost_commits
+    report_lost_commits "$copy" "$copy/pg_wal"
+    require_source
     if [[ $state == 'shut down'* ]]; then
         make_writable
         # pg_rewind empties a file long before it writes the new content. run_pg_rewind fetches the segments that it then lacks.
@@ -125,7 +145,8 @@ resume_rewind() {
 
 finish_rewind() {
     if [[ $state == 'shut down'* ]]; then # pg_rewind changes the control file last
-        run_pg_rewind || fail "pg_rewind failed: $output. The server cannot start. Run rejoin again, or replace it. $(new_copy_advice)"
+        run_pg_rewind ||
+            { require_source; fail "pg_rewind failed: $output. The server cannot start. Run rejoin again, or replace it. $(new_copy_advice)"; }
     else
         sync -f "$data" "$data/pg_wal/" "$data"/pg_tblspc/*/
     fi
@@ -142,5 +163,6 @@ finish_rewind() {
     # Its history is the new primary's from now on.
     put fairway.fenced standby
     store_settings
+    is_rewound=1
     say "rewound the database of $site"
 }
