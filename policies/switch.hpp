@@ -155,6 +155,8 @@ struct Switch {
     }
     /// Its fence has succeeded, and it has not begun to promote.
     bool awaits_promotion() const { return std::holds_alternative<phase::Fenced>(phase) && fence.done(); }
+    /// Its fence has ordered a power-off, and runs again to confirm it.
+    bool confirms_power_off() const { return fence.state == Fence::State::begun && fence.powered_off && !waits(); }
     /// Its promotion was interrupted, and it has paged because the target has failed since.
     bool awaits_lost_target() const {
         return promotion_begun() && wait && wait->blocker.id == BlockerId::not_ready;

@@ -57,7 +57,10 @@ void Runbook::drive_fence(std::size_t which) {
     const bool has_stopped = job.logged_in && now - *job.logged_in >= job.program.takes;
     if (has_stopped || (job.is_off && reaches_power_switch(job, run))) return finish(which, "");
     const bool attempt_failed = !job.logged_in && now - run.begun >= shipped_fence->connect_timeout;
-    if (attempt_failed && !run.cuts_power && reaches_power_switch(job, run)) order_power_off(which);
+    if (attempt_failed && reaches_power_switch(job, run)) {
+        if (!run.cuts_power) order_power_off(which);
+        job.is_off |= std::ranges::all_of(servers_in(job.service, run.from), &Database::powered_off);
+    }
     time_.at(now + poll_interval, [this, which] { drive_fence(which); });
 }
 

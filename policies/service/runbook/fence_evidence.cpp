@@ -55,7 +55,7 @@ bool misses_last_writes(const Switch& w, const ServiceState& s, const ServiceCon
 bool is_loss_settled(const Switch& w, const ServiceState& s, const ServiceContext& c) {
     const auto to = c.endpoint_in(w.to);
     const bool stands = w.awaits_promotion() && !w.fence.voided && !w.waits() && !w.fence.other_target;
-    if (!to || !stands || !w.fence.powered_off || w.no_loss()) return false;
+    if (!to || !(stands || w.confirms_power_off()) || !w.fence.powered_off || w.no_loss()) return false;
     bool went_back = false;
     site_data(s, c, *to).each_counted([&](const MemberState& m, const SiteDatabase&) {
         went_back |=

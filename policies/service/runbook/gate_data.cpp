@@ -84,7 +84,8 @@ void Gate::add_unobserved_writes() {
 /// The primary may go on writing until it is fenced, and an operator may start it again after a page. An
 /// operator who requests a failover has decided.
 void Gate::check_silence() {
-    const bool is_stopped = w_.fence.done() && !(w_.waits() && w_.awaits_promotion());
+    const bool is_stopped =
+        w_.confirms_power_off() || (w_.fence.done() && !(w_.waits() && w_.awaits_promotion()));
     const bool is_decided = w_.no_loss() || (w_.origin.requested() && !w_.fence.done());
     if (!to_ || !has(Hook::Step::promote) || is_stopped || is_decided) return;
     if (is_unobserved_too_long(w_, s_, c_, *to_)) add_unobserved_writes();

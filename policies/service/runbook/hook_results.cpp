@@ -131,6 +131,11 @@ class HookOutcome {
             s_.phase = phase::Fencing{.stopped_primary = true};
             s_.step_since = facts_.now.wall;
             writer_.result().changed = true;
+        } else if (orders_power_off_ && s_.fence.failed() && !result_.lost) {
+            // The order cannot be withdrawn, so a slow power switch would leave no primary.
+            s_.fence = {.state = Fence::State::begun, .powered_off = true};
+            writer_.enter(SwitchStep::fence,
+                          "the fence runs once more, to confirm the power-off that it has ordered");
         } else ask_operator(std::move(what));
     }
 
@@ -148,6 +153,7 @@ class HookOutcome {
     const SwitchFacts& facts_;
     const SwitchStep step_;
     SwitchWriter writer_;
+    const bool orders_power_off_ = result_.powered_off && !s_.fence.powered_off; ///< as the first run
 };
 
 } // namespace

@@ -44,6 +44,30 @@ TEST_CASE("G10: an outage of the uplink ends with a primary, whatever the power 
         }
 }
 
+TEST_CASE("G10: a power switch that is slower than the fence's timeout leaves a primary") {
+    for (const bool approves : {false, true})
+        for (const Duration lasts : {80s, 120s, 600s}) {
+            ThreeLocations s(approves ? "approval" : after_30s, {.power_off_takes = 70s});
+            s.west().stream_stalls = true;
+            s.east_links(false, false);
+            s.pager.runs(40s);
+            if (approves) REQUIRE(approve(s).accepted);
+            s.pager.runs(lasts - 40s);
+            s.east_links(true, true);
+            s.pager.runs(3min);
+            INFO(approves, ", ", seconds(lasts), " s: ", s.runbook().text(), "\n", s.journal());
+            CHECK(s.serves());
+        }
+}
+
+TEST_CASE("L17: a power-off that a second fence cannot confirm needs an operator") {
+    ThreeLocations s(after_30s, {.power_off_takes = 1h});
+    s.east_links(false, false);
+    s.pager.runs(10min);
+    CHECK(s.runbook().text() == "fence east, fence east");
+    CHECK(s.has_paged("critical", "run the fence again"));
+}
+
 TEST_CASE("G10: an approved failover ends with a primary if the site returns during its fence") {
     for (const Duration power_off_takes : {1s, 15s, 50s})
         for (const Duration returns_after : {2s, 8s, 30s}) {
