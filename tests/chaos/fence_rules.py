@@ -82,10 +82,15 @@ def _deadline(history: History, fence: HookRun) -> float:
 
 
 def _resolution(history: History, promotions: list[Promotion], fence: HookRun, deadline: float) -> float:
-    """Only a write proves that the old primary runs again, unless another fault may keep it from accepting one."""
+    """Only a write proves that the old primary runs again, unless another fault may keep it from accepting one.
+
+    A slow power switch may stop it after the end of the fence.
+    """
+    next_fence = min((h.start for h in history.hooks if h.step == "fence" and h.start > fence.start), default=math.inf)
+    stopped = max([fence.end, *(f.start for f in history.faults_during(fence.end, min(next_fence, deadline), ("cut_off",), fence.source))])
     undone = [h.end for h in history.hooks if h.step == "unfence" and h.start > fence.start and h.status == 0
               and any(not f.machine and f.kind != "cut_off" and f.overlaps(h.start, deadline) for f in history.faults)]
-    writes = (w.acknowledged for w in history.writes if w.site == fence.source and w.sent > fence.end)
+    writes = (w.acknowledged for w in history.writes if w.site == fence.source and w.sent > stopped)
     return min([math.inf, *(p.run.start for p in promotions if p.run.start > fence.start), *undone, *writes])
 
 
@@ -115,9 +120,16 @@ def _exception(history: History, fence: HookRun, until: float) -> str:
 
 
 def has_failed_hook(history: History, start: float, until: float) -> bool:
-    """An interrupted hook does not count, nor a fence that must be undone."""
+    """An interrupted hook does not count, nor a fence that must be undone or repeated."""
     failed = [h for h in history.hooks if h.step in STEPS and start <= h.start and h.end <= until and h.status != 0]
+    if failed and _must_be_repeated(history, failed[0]):
+        del failed[0]
     return any(not (h.status is None and _has_lost_its_node(history, h)) and not _must_be_undone(history, h, until) for h in failed)
+
+
+def _must_be_repeated(history: History, hook: HookRun) -> bool:
+    """This fence has failed although the machine went off while it ran, which another run can confirm."""
+    return hook.step == "fence" and hook.status is not None and _is_switched_off(history, hook, hook.end)
 
 
 def _must_be_undone(history: History, hook: HookRun, until: float) -> bool:

@@ -479,13 +479,14 @@ def _(lab: Lab) -> None:
 
 @story("RESUME: a failed hook needs a critical page instead")
 def _(lab: Lab) -> None:
-    cases: dict[str, Callable[[], Case]] = {"the fence fails after a power-off": lambda: fenced_in_interruption(1).fault("cut_off", "east", 26, 55),
+    cases: dict[str, Callable[[], Case]] = {"two fences fail": lambda: fenced_in_interruption(1).fault("cut_off", "east", 26, 55).hook("fence", 28, 29, 1),
                                             "unfence fails": lambda: fenced_in_interruption().hook("unfence", 38, 39, 1)}
     for what, case in cases.items():
         equal(len(approved(case().paged(45)).is_found("", what).exceptions), 2, "exceptions of RESUME and G10")
         approved(case().paged(45, "warning")).is_found("RESUME", f"{what}, with a warning")
     approved(fenced_in_interruption().hook("preflight", 21, 23, 1).paged(45)).is_found("G10 RESUME", "only preflight fails")
     approved(fenced_in_interruption(1).paged(45)).is_found("G10 RESUME", "the fence fails after it has stopped the primary")
+    approved(fenced_in_interruption(1).fault("cut_off", "east", 26, 55).paged(45)).is_found("G10 RESUME", "it fails once after a power-off")
     approved(switched_off(49.5).paged(45)).is_found("G10 RESUME", "the lag after a slow power-off is no excuse")
     switched_off(28, boots=50).paged(45).writes("east", 51, END).is_found("G10 RESUME", "somebody has to switch the primary on")
 
@@ -510,6 +511,7 @@ def _(lab: Lab) -> None:
     stopped().hook("unfence", 40, 41).writes("east", 42, 200).is_found("", "it runs again")
     stopped().hook("unfence", 40, 41).writes("east", 100, 200).is_found("G10", "unfence has succeeded, but it does not run")
     stopped().hook("unfence", 40, 41).fault("read_only", "east", 30, 100).writes("east", 100, 200).is_found("", "it runs, and has another fault")
+    approved_at(stopped().writes("east", 27, 30).fault("cut_off", "east", 30, 110), 100).is_found("G10", "it runs until a late power-off")
     approved_at(stopped().needs_approval(27, 40).paged(35, approve=True), 40).is_found("G10", "a request for approval is no excuse")
 
 
