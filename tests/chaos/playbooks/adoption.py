@@ -54,6 +54,9 @@ class Adoption(AnsibleScenario):
             check(f"Failover needs approval, as configured, for: {self.layout.service}" in self.control.succeeds().text, "the playbook does not report the mode")
             equal((sorted(self._hook_access()), [self.process(name) for name in self.nodes]), (["db1", "db2", "ns1", "ns2"], processes),
                   "the machines with access for hooks, and the processes")
+        with self.stage("it has installed boot fences that work"):
+            output = shell(self.machines["ns1"], "fairwayctl preflight shop 2>&1")
+            check("passed" in output and "boot fence" not in " ".join(output.split()), output)
 
     def _swap(self) -> None:
         assert self.watch
@@ -66,7 +69,9 @@ class Adoption(AnsibleScenario):
                 control.succeeds(*UNVERIFIED, playbook=ROLLOUT)
                 self._expect_answer(WEST)
         with self.stage("it also reverts them, and only preflight has run"):
-            check("Automatic failover is ready for: shop" in control.succeeds(*UNVERIFIED).text, "the playbook does not report the readiness")
+            result = control.succeeds(*UNVERIFIED)
+            check("Automatic failover is ready for: shop" in result.text, "the playbook does not report the readiness")
+            equal(result.changed, ["ns1", "ns2"], "changed hosts")
             self._expect_answer(EAST)
             for node in self.nodes.values():
                 node.record_hooks()

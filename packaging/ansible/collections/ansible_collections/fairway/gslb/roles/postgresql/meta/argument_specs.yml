@@ -54,7 +54,7 @@ argument_specs:
         type: int
         default: 660
   preflight:
-    short_description: Run preflight, and wait until any automatic failover is ready
+    short_description: Install the boot fences, run preflight, and wait until any automatic failover is ready
     description: See docs/ansible.md in Fairway's manual.
     options:
       fairway_name_servers:

@@ -35,6 +35,15 @@
     validate: /usr/sbin/visudo -cf %s
   when: _fairway_has_hooks
 
+- name: Note the boot fence, which is installed before preflight
+  ansible.builtin.set_fact:
+    _fairway_boot_fences: "{{ _fairway_boot_fences | default({}) | combine({fairway_postgresql_settings: fence}) }}"
+  vars:
+    fence:
+      datacenter: "{{ _fairway_server.datacenter }}"
+      unit: "{{ _fairway_postgresql.unit }}"
+  when: _fairway_has_hooks
+
 - name: Report settings that need a restart
   ansible.builtin.fail:
     msg: >-

@@ -5,6 +5,13 @@
   run_once: true # noqa: run-once[task]
   when: _fairway_left_out | length > 0
 
+- name: Let a replaced primary fence itself when it boots
+  ansible.builtin.include_tasks: boot_fence.yaml
+  loop: "{{ _fairway_boot_fences | default({}) | dict2items }}"
+  loop_control:
+    loop_var: _fairway_boot_fence
+  when: _fairway_left_out | length == 0 and not ansible_check_mode
+
 - name: Verify the failover
   when: inventory_hostname in fairway_name_servers and _fairway_left_out | length == 0 and not ansible_check_mode
   block:
