@@ -171,11 +171,26 @@ prepare_rebuild() {
     mkdir -m 700 "$spare/incoming"
 }
 
+# Between file systems a move is a copy. One that ran out of room would leave the only copy of the lost rows in two halves.
+check_room() {
+    local devices sizes free old new
+    obtain devices "the file systems" stat -L -c %d "$data" "$spare"
+    [[ ${devices%$'\n'*} != "${devices#*$'\n'}" ]] || return 0
+    # du fails for lost+found, and for a file that the server has just removed.
+    sizes=$(du -sm "$data/" "$spare/incoming" 2>/dev/null | cut -f 1) || true
+    obtain free "the free space" df -m --output=avail "$spare" "$data"
+    read -r -d '' old new < <(echo "$sizes") || true
+    read -r -d '' -a free < <(echo "${free#*$'\n'}") || true
+    ((old < free[0])) || fail "$spare needs $old MiB for the old data beside the backup, and has ${free[0]} MiB: make room there"
+    ((new < old + free[1])) || fail "$data needs $new MiB for the backup, and has $((old + free[1])) MiB: make room there"
+}
+
 # Exchanges the server's files for the backup that has arrived, and prints where they are kept. The fence stays in place. No server starts
 # without the directory mysql, so that leaves first and arrives last.
 replace_data() {
     local log file kept
     log=$(eval "$backup --prepare --target-dir=\"\$spare/incoming\"" 2>&1) || fail "the backup cannot be prepared: ${log##*$'\n'}"
+    check_room
     begin_change
     [ "${state[role]}" = fenced ] || fail "the server is no longer fenced"
     sql SHUTDOWN
