@@ -17,7 +17,7 @@ find_others "${!host[@]}"
 # Leaves the output of a function of machine.sh in $said.
 at() { # SITE SECONDS FUNCTION ARGUMENT...
     local -A fact
-    run_on_machine "$1" "${host[$1]}" "$2" 'commands.sh machine.sh writes.sh replication.sh' "$(printf '%s=%q\n' data "${data[$1]:-}" client "${client[$1]:-}" \
+    run_on_machine "$1" "${host[$1]}" "$2" 'commands.sh machine.sh writes.sh channel.sh replication.sh' "$(printf '%s=%q\n' data "${data[$1]:-}" client "${client[$1]:-}" \
         server "${server[$1]:-}" start "${start[$1]:-}" backup "${backup[$1]:-}" spare "${spare[$1]:-}" \
         administrators "${administrators[*]} $replication_user" user "$replication_user" password "$replication_password" \
         options "$replication_options")" "${@:3}" >/dev/null
@@ -53,7 +53,9 @@ lacks_some_of() { # SITE OTHER
 # After lacks_some_of: does the list of missing transactions name one that this server wrote itself?
 names_own() { [[ $said =~ (-${fact[$1.id]}-|${fact[$1.id]}:) ]]; } # SITE
 
-follow() { at "$1" 40 follow "${address[$2]}" "${port[$2]:-3306}" "${3:-}"; } # SITE SOURCE [ON: acknowledge commits]
+follow() { # SITE SOURCE [ON: acknowledge commits] [CHANNEL, if the site has none of its own]
+    at "$1" 40 follow "${address[$2]}" "${port[$2]:-3306}" "${3:-}" "${4:-}"
+}
 
 # Waits until a replica applies what its source sends. The threads also run for a moment before the source rejects them.
 await_stream() { # SITE SOURCE SECONDS

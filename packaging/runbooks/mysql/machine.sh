@@ -123,11 +123,12 @@ SOURCE_SIDE='(master|source)_enabled' REPLICA_SIDE='(slave|replica)_enabled'
 # events           event_scheduler as a primary
 # source_side      an option that overrides semi-synchronous replication as a primary; replica_side: as a replica
 # semi_wanted      ON if semi-synchronous replication has to be enabled as soon as this is a primary with enough replicas
+# channel          the options of its last replication channel (channel.sh); channel_end: promotion or restore
 # token            the highest FAIRWAY_TOKEN that changed this server
 declare -A state
 load() {
     local mark entry
-    state=([role]='' [events]='' [source_side]='' [replica_side]='' [semi_wanted]='' [token]='')
+    state=([role]='' [events]='' [source_side]='' [replica_side]='' [semi_wanted]='' [channel]='' [channel_end]='' [token]='')
     [ -e "$data/fairway.cnf" ] || return 0
     while read -r mark entry; do
         [ "$mark" != '#:' ] || state[${entry%%=*}]=${entry#*=}
@@ -209,7 +210,7 @@ facts() {
     local status=0 name values output semi
     answers || status=$?
     ((status != 2)) || hung "the server runs but does not answer client[$site]"
-    for name in role semi_wanted; do echo "$name=${state[$name]}"; done
+    for name in role semi_wanted channel; do echo "$name=${state[$name]}"; done
     ((status == 0)) || { printf '%s\n' running=no source= read_only=; return 0; }
     if [ -n "$mariadb" ]; then
         values="@@server_id, CONCAT_WS(',', @@gtid_binlog_state, @@gtid_slave_pos), @@gtid_current_pos, @@gtid_slave_pos"
@@ -376,9 +377,9 @@ check_options() {
     [[ $output != *'ERROR 1064'* ]] || fail "the server rejects replication_options ${output##*syntax to use }"
 }
 
-# Prints the facts `filters`, `peer` (the identifier of the server at the other address), `unsynced` and `privileged`.
-preflight() { # OTHER-ADDRESS OTHER-PORT
-    local name grants problem program statements filtered
+# Prints the facts `filters`, `unsynced` and `privileged`, and those of check_channel.
+preflight() { # OTHER-ADDRESS OTHER-PORT OTHER-CHANNEL
+    local name grants problem statements filtered
     answers || fail "the server does not answer client[$site]"
     check_included
     [[ -w $data && -r $data/fairway.cnf ]] || fail "$data must be writable and contain fairway.cnf, which may be empty"
@@ -400,24 +401,14 @@ preflight() { # OTHER-ADDRESS OTHER-PORT
     grants=$(echo "$grants" | sed -n '/ ON \*\.\* /p')
     [[ $grants == *'ALL PRIVILEGES'* || ($grants == *SUPER* && $grants == *RELOAD* && $grants == *PROCESS* && $grants == *DROP*) ]] ||
         fail "the account of client[$site] needs all privileges"
-
-    # The replication account, as this server would use it.
-    program=$(command -v mariadb || command -v mysql) || true
-    [[ ! ${client%% *} =~ (^|/)(mariadb|mysql)$ ]] || program=${client%% *}
-    [ -n "$program" ] || fail "the program mariadb or mysql is missing"
-    statements="SHOW GRANTS; SELECT @@server_$([ -n "$mariadb" ] && echo id || echo uuid)"
-    grants=$(MYSQL_PWD=$password timeout 10 "$program" --no-defaults --protocol=tcp --connect-timeout=5 -h "$1" -P "$2" -u "$user" -NBe "$statements" 2>&1) ||
-        # MariaDB's client uses TLS only on request before version 11.4.
-        grants=$(MYSQL_PWD=$password timeout 10 "$program" --no-defaults --loose-ssl --protocol=tcp --connect-timeout=5 -h "$1" -P "$2" -u "$user" \
-            -NBe "$statements" 2>&1) || fail "$user cannot log in to $1:$2: ${grants##*$'\n'}"
-    [[ $grants =~ (REPLICATION\ (SLAVE|REPLICA)|ALL\ PRIVILEGES)[^$'\n']*\ ON\ \*\.\* ]] || fail "$user lacks REPLICATION SLAVE on $1:$2"
+    check_channel "$@"
 
     inspect_volume "$data"
     inspect_boot_fence
     # A failover does not depend on it.
     [ -z "$spare" ] || problem=$(check_rebuild && inspect_command backup "$backup --backup --stream=mbstream") || true
     obtain filtered "the replication filters" filters
-    printf '%s\n' "rebuild=${problem##*@error }" "peer=${grants##*$'\n'}" "filters=$filtered"
+    printf '%s\n' "rebuild=${problem##*@error }" "filters=$filtered" "${channel_facts[@]}"
     sql "SELECT CONCAT('unsynced=', CONCAT_WS(' and ', IF(@@sync_binlog = 1, NULL, 'sync_binlog'),
         IF(@@innodb_flush_log_at_trx_commit IN (1, 3), NULL, 'innodb_flush_log_at_trx_commit')))"
     [ -n "$mariadb" ] || return 0

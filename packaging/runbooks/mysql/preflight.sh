@@ -7,19 +7,22 @@ set -euo pipefail
 [ -n "$replication_user" ] || fail "$configuration has no replication_user"
 
 inspect_site() { # SITE OTHER
-    must "$1" 25 preflight "${address[$2]}" "${port[$2]:-3306}"
+    must "$1" 25 preflight "${address[$2]}" "${port[$2]:-3306}" "${fact[$2.present_channel]:-}"
     note_facts "$1"
     grep '^FAIRWAY_WARNING=' < <(echo "$said") || true
 }
 
 report_target "${address[$to]}" "${port[$to]:-3306}"
-inspect_site "$from" "$to"
+# The old primary will take over the options of the target's channel.
 inspect_site "$to" "$from"
+inspect_site "$from" "$to"
 { look "$to" && look "$from"; } || fail "$said"
 ! is "$to" id "${fact[$from.id]}" || fail "$from and $to have the same server identifier: change one"
 [[ ${fact[$from.semi]} != ON || -n ${fact[$to.semi]} ]] || fail "$to cannot be a semi-synchronous primary: load the plugin there"
 is "$to" peer "${fact[$from.id]}" || fail "address[$from] and host[$from] lead to different servers: check $configuration"
 is "$from" peer "${fact[$to.id]}" || fail "address[$to] and host[$to] lead to different servers: check $configuration"
+# Unless it verifies the certificate, MariaDB replicates in clear text from a server without TLS.
+! is "$to" encrypted yes || is "$from" encrypted yes || fail "replication has TLS now, and would lose it after a switch: enable TLS on the server of $to"
 writable "$from" || ! is_replica "$from" || fail "the server of $from is a replica, not the primary: set host[$from] and address[$from] to the primary"
 [[ ${fact[$to.threads]} == *Yes || -z ${fact[$to.applier_error]} ]] || fail "$to does not apply transactions: ${fact[$to.applier_error]}"
 [[ ! $no_loss ]] || ! is_replica "$to" || is "$to" threads 'Yes Yes' || fail "$to does not replicate: repair that, or run rejoin.sh $to $from"

@@ -99,6 +99,7 @@ fi
 must "$from" 45 fence ''
 start_at_position
 if is_replica "$from"; then
+    must "$from" 20 keep_channel
     # The relay log may be the only copy of some transactions.
     at "$from" 75 drain 60 || echo "$said"
     look "$from" || fail "$said"
@@ -110,7 +111,7 @@ else
     lost=$(count_errant)
     echo "FAIRWAY_LOST_COMMITS=$lost"
     errant="$from has errant transactions that $to lacks ($said) and stays fenced"
-    [[ ${spare[$from]:-} && ${backup[$to]:-} ]] || fail "$errant: save them from its binary log, then restore it from a backup of $to"
+    [[ ${spare[$from]:-} && ${backup[$to]:-} ]] || fail "$errant: keep its data directory, which has the only copy of them, and restore it from a backup of $to"
     rebuild "$errant"
     has_all_of "$to" "$from" || fail "$from was rebuilt, but has transactions that $to lacks: $said"
 fi
@@ -120,7 +121,7 @@ if is "$to" semi ON || is "$to" semi_wanted ON; then semi=ON; fi
 if ! is_replica "$from" && { is "$from" semi ON || is "$from" semi_wanted ON; }; then semi=ON; fi
 for site in "$to" "$from"; do [ -z "$semi" ] || must "$site" 20 want_semi; done
 must "$from" 30 become_replica
-follow "$from" "$to" "$semi" || fail "$said"
+follow "$from" "$to" "$semi" "${fact[$to.channel]}" || fail "$said"
 if ! await_stream "$from" "$to" "$(at_most 120 15)"; then
     # 1236: the source cannot send its binary log from this position.
     [[ $said == *'error 1236'* ]] || fail "$from does not replicate from $to: $said"

@@ -213,8 +213,9 @@ sql_unblocked() {
     patience=3 sql "$1" || { (($? == 137)) && end_sessions && sql "$1"; }
 }
 
-follow() { # ADDRESS PORT ACKNOWLEDGE
+follow() { # ADDRESS PORT ACKNOWLEDGE CHANNEL
     begin_change
+    choose_channel "$4"
     sql_unblocked "STOP $REPLICA"
     [ "$3" != ON ] || set_semi replica_side "$REPLICA_SIDE" ON
     local source position
@@ -222,10 +223,10 @@ follow() { # ADDRESS PORT ACKNOWLEDGE
     if [ -n "$mariadb" ]; then
         position=$(sql 'SELECT @@gtid_current_pos')
         sql_unblocked "SET GLOBAL gtid_slave_pos = '$position'; CHANGE MASTER TO ${source//@_/MASTER_}, MASTER_USE_GTID = slave_pos,
-            MASTER_USER = $(quote "$user"), MASTER_PASSWORD = $(quote "$password")${options:+, $options}"
+            MASTER_USER = $(quote "$user"), MASTER_PASSWORD = $(quote "$password")$(channel_clauses)"
     else
         sql_unblocked "CHANGE REPLICATION SOURCE TO ${source//@_/SOURCE_}, SOURCE_AUTO_POSITION = 1,
-            SOURCE_USER = $(quote "$user"), SOURCE_PASSWORD = $(quote "$password")${options:+, $options}"
+            SOURCE_USER = $(quote "$user"), SOURCE_PASSWORD = $(quote "$password")$(channel_clauses)"
     fi
     resume
 }
@@ -237,6 +238,7 @@ detach() {
         [[ ${state[role]} == fenced || ${state[role]} == replica ]] || state[events]=$(sql 'SELECT @@event_scheduler')
         state[role]=promoting
     fi
+    note_channel promotion
     store
     # A replica's OFF may come from fairway.cnf, which no longer hides the server's own setting now.
     [ "${state[events]}" = ON ] || { state[events]=$(configured_events); store; }
