@@ -98,6 +98,11 @@ fi
 
 must "$from" 45 fence ''
 start_at_position
+# A machine may boot before its link. Fairway ignores the lost commits of a refusal, so this precedes their count.
+if ! at "$from" 30 reach_source "${address[$to]}" "${port[$to]:-3306}" "${fact[$to.channel]}"; then
+    [[ $outcome == refused ]] || fail "$said"
+    refuse "$said, and stays fenced until it can"
+fi
 if is_replica "$from"; then
     must "$from" 20 keep_channel
     # The relay log may be the only copy of some transactions.
