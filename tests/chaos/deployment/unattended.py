@@ -166,14 +166,14 @@ class UnattendedReturn(Scenario):
     def _read_lost_rows(self) -> None:
         """From the place that the alarm names."""
         def alarm() -> re.Match[str] | None:
-            return re.search(r"has lost (\d+) commits .*? on that machine, in (/\S+?)\.(?:\s|'|$)", str(self.survivor.status().get("alarms")))
+            return re.search(r"(?:has lost (\d+) commits|may have lost writes) .*? on that machine, in (/\S+?)\.(?:\s|'|$)", str(self.survivor.status().get("alarms")))
 
         acknowledged = self._acknowledged() | {write.row for write in self.history.writes}
         lost = acknowledged - {row for row, in self.applications.ask("west", "SELECT id FROM orders") or ()}
         self.expect(RULE, "the alarm lost_writes names the copy", alarm, 30, needed=True)
         found = alarm()
         assert found
-        count, copy = int(found[1]), found[2]
+        count, copy = found[1], found[2]
         if self.name == "mariadb":
             position = self.new.run("mariadb", "-NBe", "SELECT @@gtid_slave_pos").stdout.strip()
             block = re.search(r"<!-- tested: lost-transactions -->\n```sh\ncd \S+\n(.*?)```", (ROOT / "docs/mysql.md").read_text(), re.S)
@@ -184,9 +184,9 @@ class UnattendedReturn(Scenario):
             output = self._run("runuser", "-l", "postgres", "-c", lost_rows.commands(copy))
             read = set(map(int, re.findall(r"^(-?\d+)\t", output, re.M)))
         self.expect(RULE, f"the manual's steps read all {len(lost)} lost rows (missing: {sorted(lost - read)})", lambda: lost and lost <= read, 0)
-        # A commit can be durable although the power has failed before its acknowledgment.
         self.expect(RULE, f"they read no row that west has (read: {len(read)})", lambda: not read & (acknowledged - lost), 0)
-        self.expect(RULE, f"lost_writes counts them (it has {count})", lambda: count >= len(lost), 0)
+        # A cluster of Patroni promotes itself when it boots, and `rejoin` cannot count across that timeline.
+        self.expect(RULE, f"lost_writes counts them (it has {count})", lambda: int(count) >= len(lost) if count else self.name == "patroni", 0)
 
     def _acknowledged(self) -> set[int]:
         """Also while the machine is off."""
