@@ -7,6 +7,7 @@
 #   check_own_state      for preflight: fails if has_replaced could not read the state of this server
 
 ANSWER_SECONDS=5
+REJECTED=113 # the status of `ask` for a login that must not be repeated, because the server may lock the account
 script_file=$(realpath "$0")
 
 # No hook reads this output.
@@ -54,11 +55,12 @@ in_time() { # COMMAND...
 
 # The network may come up after this script has started, so a failure is retried.
 keep_asking() { # SITE
-    local answer cause='it does not respond'
+    local answer status cause='it does not respond'
     until capture answer ask "$1"; do
+        status=$?
         [[ ! $errors || $errors == *Killed* ]] || cause=$errors
         read_uptime
-        ((uptime + 50 < deadline)) || { printf 'failed %s %s\n' "$1" "${cause//[$'\n\t']/ }"; return; }
+        ((status != REJECTED && uptime + 50 < deadline)) || { printf 'failed %s %s\n' "$1" "${cause//[$'\n\t']/ }"; return; }
         sleep 0.2
     done
     printf 'answered %s %s\n' "$1" "${answer//$'\n'/ }"

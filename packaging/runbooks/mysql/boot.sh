@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2016,SC2154
+# shellcheck shell=bash disable=SC2004,SC2016,SC2154
 # The boot fence of MariaDB and MySQL; see at_boot.sh.
 #
 # There are no timelines, and an old primary that has booted writable also has transactions that the new one lacks. They differ in who
@@ -12,38 +12,42 @@ starts_writable() {
     [[ ! ${read_only^^} =~ ^(ON|1|TRUE|NO_LOCK.*)$ ]] && ! find_processes
 }
 
-# Prints the program of that name beside the client, or else in the PATH.
-find_program() { # MARIADB_NAME MYSQL_NAME
-    local name directory=${client%% *}
-    directory=${directory%"${directory##*/}"}
-    [ -n "$mariadb" ] || shift
-    for name in "${@/#/$directory}" "$@"; do command -v "$name" && return; done
-    echo "the program $1 is missing" >&2
-    return 1
+# A primary prints "primary ID GTIDS". The login has the options of this server's last channel. TLS may have become required since.
+ask() { # SITE
+    local address port output login values="@@server_uuid, REPLACE(@@gtid_executed, '\\n', '')"
+    [ -z "$mariadb" ] || values="CONCAT(@@gtid_domain_id, '-', @@server_id), CONCAT_WS(',', @@gtid_binlog_state, @@gtid_slave_pos)"
+    read -r address port <<<"${peers[$1]}"
+    [[ ${channel[*]:-} ]] || add_to_channel "${state[channel]}"
+    override_channel
+    cd "$data" || return
+    while :; do
+        prepare_login || { echo "the program mariadb or mysql is missing" >&2; return 1; }
+        output=$(MYSQL_PWD=$password in_time "${login[@]}" -h "$address" -P "$port" -NBe \
+            "SHOW $REPLICA STATUS; SELECT IF($(is_on read_only), 'read-only', 'primary'), $values" 2>&1) && break
+        echo "${output##*$'\n'}" >&2
+        # 1045: access denied; 3159: TLS is required.
+        [[ $output =~ ERROR\ (1045|3159) ]] || return 1
+        [[ ${channel[SOURCE_SSL]:-} != 1 ]] || return "$REJECTED"
+        channel[SOURCE_SSL]=1
+    done
+    # The status of a replica is a further line.
+    output=$(echo "$output" | grep -v '^WARNING') || true
+    if [[ $output == primary$'\t'* && $output != *$'\n'* ]]; then echo "$output"; else echo replica; fi
 }
 
-# A primary prints "primary ID GTIDS". A replica prints its status first.
-ask() { # SITE
-    local program address port output tls values="@@server_uuid, REPLACE(@@gtid_executed, '\\n', '')"
-    [ -z "$mariadb" ] || values="CONCAT(@@gtid_domain_id, '-', @@server_id), CONCAT_WS(',', @@gtid_binlog_state, @@gtid_slave_pos)"
-    program=$(find_program mariadb mysql) || return
-    read -r address port <<<"${peers[$1]}"
-    # MariaDB's client uses TLS only on request before version 11.4.
-    for tls in '' ${mariadb:+--ssl}; do
-        output=$(MYSQL_PWD=$password in_time "$program" --no-defaults ${tls:+"$tls"} --protocol=tcp -h "$address" -P "$port" -u "$user" -NBe \
-            "SHOW $REPLICA STATUS; SELECT IF($(is_on read_only), 'read-only', 'primary'), $values" 2>&1) || continue
-        output=$(echo "$output" | grep -v '^WARNING') || true
-        if [[ $output == primary$'\t'* && $output != *$'\n'* ]]; then echo "$output"; else echo replica; fi
-        return
-    done
-    echo "${output##*$'\n'}" >&2
+# Prints the reader of the binary log that is beside the client, or else in the PATH.
+find_reader() {
+    local name directory=${client%% *}
+    directory=${directory%"${directory##*/}"}
+    for name in ${mariadb:+"${directory}mariadb-binlog" mariadb-binlog} "${directory}mysqlbinlog" mysqlbinlog; do command -v "$name" && return; done
+    echo "the program mariadb-binlog or mysqlbinlog is missing" >&2
     return 1
 }
 
 # Sets $reader, `logs` (oldest first), and $own to the part of this server's GTIDs that precedes the sequence number.
 read_own_state() {
     local index base file domain id
-    obtain reader "the binary log" find_program mariadb-binlog mysqlbinlog
+    obtain reader "the binary log" find_reader
     obtain index "the server's options" configured 'log[-_]bin[-_]index'
     obtain base "the server's options" configured 'log[-_]bin'
     cd "$data" || fail "cannot enter $data"
@@ -119,6 +123,7 @@ fence_stopped() {
 
 check_own_state() {
     local reader logs own
+    choose_channel '' # A promotion will store the one that a replica has now.
     read_own_state
     [[ $(read_logs 1 "${logs[-1]}") == head* ]] || fail "$reader cannot read the binary log ${logs[-1]}, which may be encrypted"
 }

@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 from world import check, equal, story, tell, wait_until
+from lab import pki
 from lab.conda import installed
 from lab.mariadb import MariaDB
 from lab.mysql import MySQL
@@ -16,6 +17,7 @@ from lab.world import Lab
 
 ORACLE = sys.argv[1:] == ["mysql"]
 REPLICA, MONITOR = ("REPLICA", "REPLICATION CLIENT") if ORACLE else ("SLAVE", "SLAVE MONITOR")
+CHANGE, SOURCE = ("CHANGE REPLICATION SOURCE TO", "SOURCE") if ORACLE else ("CHANGE MASTER TO", "MASTER")
 
 
 class World:
@@ -25,10 +27,15 @@ class World:
         port = lab.free_port(lab.address(1), lab.address(2))
         self.servers = {site: (MySQL if ORACLE else MariaDB)(lab, site, lab.address(n), port, n) for n, site in enumerate(("east", "west"), 1)}
         self.hooks = Runbook(lab, "mysql", self.servers["east"].user)
-        self.hooks.settings = "replication_user=replicator replication_password=lab\n" + "replication_options=GET_SOURCE_PUBLIC_KEY=1\n" * ORACLE
+        self.hooks.settings = "replication_user=replicator replication_password=lab\n"
+        pki.authority(lab.directory)
+        pki.certificate(lab.directory, "db")
+        (lab.directory / "db.key").chmod(0o644)
+        files = {"ca": lab.directory / "ca.pem", "cert": lab.directory / "db.pem", "key": lab.directory / "db.key"}
         for site, server in self.servers.items():
             file = lab.directory / f"{site}.cnf"
             options = f"[mysqld]\nserver_id={server.number}\nrelay_log=relay\n" + ("performance_schema=OFF\n" if ORACLE else "log_bin=binlog\nlog_slave_updates\n")
+            options += "".join(f"ssl_{name}={path}\n" for name, path in files.items())
             file.write_text(options)
             server.defaults = f"--defaults-file={file}"
             self.start(site)
@@ -42,6 +49,9 @@ class World:
         self.sql("east", "CREATE TABLE shop.orders (id int PRIMARY KEY); CREATE USER app IDENTIFIED BY 'lab', replicator IDENTIFIED BY 'lab',"
                  f"blind IDENTIFIED BY 'lab'; GRANT ALL ON *.* TO app; GRANT REPLICATION SLAVE ON *.* TO replicator, blind; GRANT {MONITOR} ON *.* TO replicator")
         self.servers["west"].follow(self.servers["east"])
+        clauses = "".join(f", {SOURCE}_SSL_{name} = '{path}'" for name, path in files.items())
+        self.sql("west", f"STOP {REPLICA}; {CHANGE} {SOURCE}_SSL = 1{clauses}; START {REPLICA}")
+        self.sql("east", "ALTER USER replicator REQUIRE SSL")
         self.replicates("east", "west")
 
     def start(self, site: str) -> None:
@@ -83,12 +93,19 @@ class World:
         check("has no proof" in output and "cannot" not in output, output)
 
 
-@story("the check for preflight names a missing privilege", stop=True)
+@story("the check for preflight names a missing privilege, and tries a wrong password at most twice", stop=True)
 def _(w: World) -> None:
     home = str(w.servers["east"].home)
     equal(w.run_script("east", "--check", "east", home), "", "the output")
     output = w.run_script("east", "--check", "east", home, status=1, more="replication_user=blind")
     check("cannot query west" in output and MONITOR in output, output)
+
+    def aborted() -> int:
+        return int(w.sql("west", "SHOW GLOBAL STATUS LIKE 'Aborted_connects'")[0].split()[1])
+
+    before = aborted()
+    check("Access denied" in (output := w.run_script("east", "--check", "east", home, status=1, more="replication_password=wrong")), output)
+    check(0 < aborted() - before <= 2, f"{aborted() - before} logins have failed")
     check("FAIRWAY_WARNING=west has no boot fence" in (output := w.hooks.run("preflight", "east", "west")), output)
 
 
@@ -131,8 +148,9 @@ def _(w: World) -> None:
         w.start("east")
 
 
-@story("that old primary fences itself at its next boot, although the end of its log is torn", stop=True)
+@story("that old primary fences itself at its next boot, with the client certificate of its last channel, although the end of its log is torn", stop=True)
 def _(w: World) -> None:
+    w.sql("east", "ALTER USER replicator REQUIRE X509")
     check(w.accepts_write("west"), "west accepts a write")
     w.power_off("west")
     last = max(w.servers["west"].home.glob("binlog.0*"))
