@@ -109,7 +109,7 @@ require_room() { # DIRECTORY, BYTES to copy, BYTES of the database, BYTES of WAL
     obtain free "the free space in $1" df -B 1 --output=avail "$1"
     free=${free##*[!0-9]}
     ((free >= needed)) || fail "a copy of the old data and the work after it need $((needed >> 20)) MB in $1, and $((free >> 20)) MB are free." \
-        "The database stays fenced. Make room, and run rejoin again. To discard the lost writes for good instead, run: $discard"
+        "The database stays fenced. Make room, and run rejoin again. To discard the lost writes for good instead, run: $discard (as root on a name server)."
 }
 
 # Gives a copy settings with which it can be started beside the real server. It must not archive, replicate, subscribe or run jobs.
@@ -161,7 +161,7 @@ keep_copy() { # DIRECTORY, BYTES of WAL that the new primary has written since t
     if ((status != 0 && status != 124)); then
         rm -rf "$partial"
         fail "the data directory cannot be copied to $1: ${errors:0:300}. The database stays fenced. Fix that, and run rejoin again." \
-            "To discard the lost writes for good instead, run: $discard"
+            "To discard the lost writes for good instead, run: $discard (as root on a name server)."
     fi
     obtain present "the files of $partial" list_files "$partial"
     obtain rest "the files of $partial" only_in_first "$wanted" "$present"

@@ -87,7 +87,7 @@ class World:
         full = self.replace("df", "printf 'Avail\\n500000000\\n'")
         output = self.run("rejoin", 1, "stays fenced", more=full, superseded=1)
         wait_until("the old primary has its rows", lambda: self.rows(self.old) - self.rows(self.new), 30, every=0.5)
-        offer = subprocess.run(["sh", "-c", output.rpartition("run: ")[2]], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=240)
+        offer = subprocess.run(["sh", "-c", output.rpartition("run: ")[2].rpartition(" (")[0]], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=240)
         check(offer.returncode == 0, offer.stdout + offer.stderr)
         equal(self.copies(), before, "the copies")
         self.swap()

@@ -221,7 +221,7 @@ def no_room(world: World) -> None:
     check("FAIRWAY_LOST_COMMITS=1\n" in output, output)
     east.boot()
     check(-1 in east.rows() and not east.is_primary(), "east is fenced, and has the row")
-    offer = subprocess.run(["sh", "-c", output.rpartition("run: ")[2]], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120)
+    offer = subprocess.run(["sh", "-c", output.rpartition("run: ")[2].rpartition(" (")[0]], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120)
     check(offer.returncode == 0, offer.stdout + offer.stderr)
     east.replicates(west)
 

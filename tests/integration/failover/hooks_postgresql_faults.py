@@ -105,8 +105,9 @@ def rejoin_trial(world: World, lost: int, switches_segment: bool = False) -> Tri
         check(set(counts) <= {str(lost), "unknown"}, f"{lost} commits are lost, and the hook reports {counts}")
         check("unknown" not in counts or copies, "the WAL is saved if the count is unknown")
         check(not lost or any(map(has_mark, [*copies, east.data / "pg_wal"])), "the last lost write still exists")
-        check(status != REFUSED or not (east.data / "standby.signal").exists(), "a refusal has changed nothing")
+        check(status != REFUSED or not lost or has_mark(east.data / "pg_wal"), "a refusal has rewound nothing")
         if status == 0:
+            check(not lost or any(world.home.glob("*.diverged/*/data/global/pg_control")), "the data directory is copied")
             check(counts and (not lost or any(map(has_mark, copies))), "the lost writes are reported and saved")
             equal(east.value("SHOW primary_slot_name"), "east", "the slot")
             east.replicates(west)
