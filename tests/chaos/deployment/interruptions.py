@@ -16,14 +16,14 @@ AFTERMATH = 10  # seconds after an interruption in which its failed probes may s
 MARGIN = 5      # an outage that is so much shorter than `failover.after` runs no hook
 FENCED = 30     # and one that is so much longer leaves time for a page, its approval and the start of the fence
 RESUMED = 60    # seconds from the loss of a site until the client writes again
-SWITCH_DELAYS = {"slow": 15, "slowest": 50}  # seconds: within the power_timeout of its agent, and within the timeout of the fence
+SWITCH_DELAYS = {"slow": 15, "slowest": 50, "overdue": 70}  # seconds: within the power_timeout of its agent, near the fence's timeout, and beyond it
 
 
 @dataclass(frozen=True, kw_only=True)
 class InterruptionJob(Job):
     kind: str                 # a key of SCENARIOS
     lengths: tuple[int, ...]  # in seconds
-    switch: str = "fast"      # the provider's power switch: fast, slow, slowest, or behind the uplink
+    switch: str = "fast"      # the provider's power switch: fast, a key of SWITCH_DELAYS, or behind the uplink
 
     @property
     def title(self) -> str:
