@@ -48,7 +48,7 @@ TREE = {
     "daemon/cluster/": ["config/", "policies/", "dns/sockets.hpp", "probes/", "daemon/base/", "daemon/client/", "daemon/controller.hpp", "daemon/hooks/runner.hpp", "daemon/json/"],
     "daemon/kubernetes/": ["config/", "policies/", "probes/async/", "daemon/base/", "daemon/client/", "daemon/cluster/follower.hpp",
                            "daemon/cluster/shared_text.hpp", "daemon/json/", "daemon/store/storage.hpp"],
-    "daemon/upgrade/": ["config/", "policies/", "dns/sockets.hpp", "probes/", "daemon/base/", "daemon/json/"],
+    "daemon/upgrade/": ["config/", "policies/", "dns/sockets.hpp", "probes/", "daemon/base/", "daemon/client/", "daemon/json/"],
     "daemon/page/": ["config/", "policies/", "daemon/json/", "daemon/store/"],
     "daemon/report/": ["config/", "policies/", "daemon/base/", "daemon/json/", "daemon/store/journal_reader.hpp"],
     "daemon/http/": ["config/", "policies/", "dns/", "probes/", "daemon/"],

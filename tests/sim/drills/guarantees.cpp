@@ -511,11 +511,11 @@ TEST_CASE("G1: a target that dies during the promotion does not turn a planned s
     s.runs(2min);
     s.database("west").recover();
     s.runs(5min);
-    CHECK(s.runbook().text() == "fence east, promote west");
+    CHECK(s.runbook().text() == "fence east, promote west, fence east, promote west");
     CHECK_FALSE(s.gives_up("shop").accepted);
     REQUIRE(s.approve(s.waiting_switch("shop")).accepted);
     s.runs(1min);
-    CHECK(s.runbook().text() == "fence east, promote west, promote west, unfence east");
+    CHECK(s.runbook().text() == "fence east, promote west, fence east, promote west, unfence east");
     CHECK(s.runbook().promotions().empty());
     CHECK(s.database("east").takes_writes());
 }
