@@ -6,6 +6,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 
@@ -13,6 +14,7 @@ import jsonschema  # Debian's python3-jsonschema and python3-yaml: the judges of
 import yaml
 
 from packages import BUILT, PACKAGING, ROOT, HEAD, Fairwayd, check, equal, story, tell
+from lab import pki
 from lab.messages import message_ids
 from lab.fairwayd import SANITIZERS, program
 
@@ -96,7 +98,10 @@ def _(world):
 @story("there is an example for each situation of an installation, and each loads")
 def _(world):
     found = set()
-    for file in sorted(EXAMPLES.glob("s*.yaml")):
+    copies = shutil.copytree(EXAMPLES, world.lab.directory / "examples", symlinks=True)
+    pki.authority(copies, "cluster-ca")
+    pki.issue(copies, "node", "subjectAltName=DNS:ns1", subject="/CN=ns1", by="cluster-ca")
+    for file in sorted(copies.glob("s*.yaml")):
         found.update(re.findall(r"s\d", file.name))
         result = fairwayctl("check-config", file)
         equal(result.returncode, 0, f"{file.name}: {result.stdout}{result.stderr}")
