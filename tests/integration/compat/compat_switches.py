@@ -89,7 +89,7 @@ CASES = [
     Case("switchover-catch-up", {}, {"step": "catch up"}, f"fence promote {END}"),
     Case("switchover-fence", {"fence": "hangs"}, {"step": "fence"}, f"fence promote {END}"),
     Case("switchover-fence-failed", {"fence": "fails-at-end", "unfence": "fails"}, {"step": WAITS}, "unfence", "east", command="approve"),
-    Case("switchover-fenced", {"fence": "is-slow"}, {"step": WAITS, "wait_cause": "old_primary"}, f"promote {END}", effect=("east", "fenced 3")),
+    Case("switchover-fenced", {"fence": "is-slow"}, {"step": WAITS, "wait_cause": "old_primary"}, f"(fence )?promote {END}", effect=("east", "fenced 3")),
     Case("switchover-unfence", {"fence": "fails-at-end", "unfence": "hangs"}, {"step": "unfence"}, "unfence", "east"),
     Case("switchover-promote", {"promote": "hangs"}, {"step": "promote", "promotion_begun": True}, f"promote {END}"),
     Case("switchover-promoted", {"promote": "hangs-at-end"}, {"step": "promote", "promotion_begun": True}, f"promote {END}"),

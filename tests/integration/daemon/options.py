@@ -103,7 +103,7 @@ def _(world: World) -> None:
 
     # A dry run that is refused for another cause proves nothing, and a new command or option needs a line above.
     refused = {(command, option) for command in options for option in options[command]} - accepted
-    equal(refused, {("switch", "--abort")}, "what was never accepted")
+    equal(refused, {("switch", "--abort"), ("approve", "--datacenter")}, "what was never accepted")  # see approve_datacenter.py
 
 
 @story("what a command cannot honor is refused before anything is sent")
