@@ -132,9 +132,9 @@ SwitchAction lose_target_without_follow(const Switch& s, const SwitchFacts& f) {
 /// What ends or holds the switch before the table applies.
 std::optional<SwitchAction> before_table(const Switch& s, const SwitchFacts& f) {
     const bool survived_fence = s.fence.failed() && s.waits() && f.source_serves;
-    if (!f.cause_holds && f.repeats_fence && s.fence.done() && f.source_serves)
-        return End{rolled_back, resolved_text(s)};
-    if (!f.cause_holds && (f.repeats_fence || survived_fence)) return give_up(s, f, resolved_text(s));
+    if (!f.cause_holds && (f.repeats_fence || survived_fence) && !has_failed(s, SwitchStep::unfence))
+        return s.fence.done() && f.source_serves ? End{rolled_back, resolved_text(s)}
+                                                 : give_up(s, f, resolved_text(s));
     if (f.target_failed && !f.service.follows_primary()) return lose_target_without_follow(s, f);
     if (yields_to_failover(s, f)) return replaced_by_failover(s);
     if (is_source_back(s, f))

@@ -68,6 +68,20 @@ TEST_CASE("L17: a power-off that a second fence cannot confirm needs an operator
     CHECK(s.has_paged("critical", "run the fence again"));
 }
 
+TEST_CASE("L17a: a failed unfence is not repeated when the primary has outlived its fence") {
+    ThreeLocations s(after_30s, {.power_off_takes = 1h});
+    s.runbook().programs[Hook::Step::fence].takes = 1h;
+    s.runbook().programs[Hook::Step::unfence].failure = "exit status 1";
+    s.east_links(false, false);
+    s.run_until_hooks("fence east");
+    s.pager.runs(20s);
+    s.east_links(true, true);
+    s.pager.runs(5min);
+    INFO(s.journal());
+    CHECK(s.runbook().text() == "fence east, unfence east");
+    CHECK(s.serves());
+}
+
 TEST_CASE("G10: an approved failover ends with a primary if the site returns during its fence") {
     for (const Duration power_off_takes : {1s, 15s, 50s})
         for (const Duration returns_after : {2s, 8s, 30s}) {
