@@ -105,10 +105,9 @@ TEST_CASE("with an etcd every node but a witness may run the hooks, unless it sa
     CHECK_FALSE(with("{name: ns1}", three, "  etcd: {endpoints: [\"10.0.0.9:2379\"]}\n").model);
 }
 
-TEST_CASE("with two datacenters somebody has to say what a silent one means") {
+TEST_CASE("two datacenters need no `no_quorum`, and get a warning") {
     const std::string two = node("ns1", "east") + node("ns2", "west");
-    CHECK_FALSE(with("{name: ns1}" + references, two).model);
-    const Loaded hold = with("{name: ns1}" + references, two, "  no_quorum: hold\n");
+    const Loaded hold = with("{name: ns1}" + references, two);
     CHECK(hold.model);
     CHECK(hold.told().find("Fewer than three datacenters") != std::string::npos);
     const Loaded one = with("{name: ns1}", node("ns1", "east") + node("ns2", "east"), "  no_quorum: act\n");
