@@ -138,7 +138,12 @@ bool is_shipped_failback(const Node& entry, const Mapping& hooks) {
     const Node* exec = entry.find("exec");
     if (!exec) return hooks.has("use");
     const Node& program = exec->is_sequence() && exec->items.size() == 1 ? exec->items.front() : *exec;
-    return program.text.starts_with(shipped_directory().string()) && program.text.ends_with("/failback.sh");
+    const std::filesystem::path file = program.text;
+    std::error_code ignored;
+    const std::filesystem::path products = file.parent_path().parent_path();
+    return file.filename() == "failback.sh" &&
+           (products == shipped_directory() ||
+            std::filesystem::equivalent(products, shipped_directory(), ignored));
 }
 
 } // namespace
