@@ -13,6 +13,8 @@ inspect_site() { # SITE OTHER
 }
 
 report_target "${address[$to]}" "${port[$to]:-3306}"
+# A primary that cannot be read is reported first.
+look "$from" || inspect_site "$from" "$to"
 # The old primary will take over the options of the target's channel.
 inspect_site "$to" "$from"
 inspect_site "$from" "$to"
