@@ -319,7 +319,11 @@ class Scenario:
         time.sleep(FINAL + 1)
 
     def _command(self, rule: str, node: NameServer, *words: str) -> None:
-        command = node.command(*words)
+        # A mirror needs a minute to resume after a boot. Until then a switchover is refused, and asks to try again.
+        for _ in range(4):
+            command = node.command(*words)
+            if command.status == 0 or "has not arrived in time" not in command.last_line:
+                break
         self.expect(rule, f"`fairwayctl {' '.join(words)}` succeeds on {node.name} ({command.last_line})", lambda: command.status == 0, 0, needed=True)
 
     def _check(self, lost: str) -> None:
