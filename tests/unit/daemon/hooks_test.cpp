@@ -89,12 +89,14 @@ TEST_CASE("a hook is told what it is for, on stdin and in its environment, witho
 }
 
 TEST_CASE("the hooks of many databases start at once, although the helper is slow to read them") {
-    constexpr int count = 400; // The socket holds fewer.
+    // A few large jobs fill the socket. Hundreds of small ones would take minutes to fork under ASan.
+    constexpr int count = 12;
+    const std::string padding(50'000, 'x');
     Hooks h;
     int ended = 0, succeeded = 0;
     kill(h.helper_pid, SIGSTOP);
     for (int n = 0; n < count; ++n)
-        h.link.run({.exec = {"/bin/true"}, .timeout = 60s}, h.service, h.request(),
+        h.link.run({.exec = {"/bin/true", padding}, .timeout = 60s}, h.service, h.request(),
                    [&](const policies::HookResult& r) {
                        succeeded += r.ok;
                        if (++ended == count) h.loop.stop();
