@@ -344,6 +344,24 @@ tests:
           - {labels: '{alertname="FairwayDetectionSlow", instance="ns1"}', value: 1}
           - {labels: '{alertname="FairwayDecisionSlow", instance="ns1"}', value: 1}
 
+  - name: "Prometheus 3 stores whole bucket bounds as floats"
+    interval: 15s
+    input_series:
+      - {series: 'fairway_detection_seconds_count{instance="ns1"}', values: "0x10 2x30"}
+      - {series: 'fairway_detection_seconds_bucket{instance="ns1", le="9.0"}', values: "0x10 1x30"}
+      - {series: 'fairway_detection_seconds_bucket{instance="ns1", le="90.0"}', values: "0x10 2x30"}
+      - {series: 'fairway_decision_seconds_count{instance="ns1"}', values: "0x10 2x30"}
+      - {series: 'fairway_decision_seconds_bucket{instance="ns1", le="60.0"}', values: "0x10 1x30"}
+      - {series: 'fairway_decision_seconds_bucket{instance="ns1", le="600.0"}', values: "0x10 2x30"}
+      - {series: 'fairway_decision_seconds_count{instance="quick"}', values: "0x10 2x30"}
+      - {series: 'fairway_decision_seconds_bucket{instance="quick", le="60.0"}', values: "0x10 2x30"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="FairwayDetectionSlow", instance="ns1"}', value: 1}
+          - {labels: '{alertname="FairwayDecisionSlow", instance="ns1"}', value: 1}
+
   - name: "looks that are late, and certificates that end"
     interval: 15s
     input_series:

@@ -342,10 +342,11 @@ groups:
           summary: "{{ $labels.instance }} needed more than half a second to publish a new answer."
           description: "The disk under /var/lib/fairway is slow, or the machine is overloaded."
       # With the default interval, timeout and fall, a target that times out is down within 9 s. Adjust this to your checks.
+      # Prometheus 3 stores the bound 9 as "9.0", and Prometheus 2 as "9".
       - alert: FairwayDetectionSlow
         expr: |
           sum by (instance) (increase(fairway_detection_seconds_count[1h]))
-          - sum by (instance) (increase(fairway_detection_seconds_bucket{le="9"}[1h])) > 0
+          - sum by (instance) (increase(fairway_detection_seconds_bucket{le=~"9|9[.]0"}[1h])) > 0
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.instance }} needed more than 9 seconds to detect a fault."
@@ -353,7 +354,7 @@ groups:
       - alert: FairwayDecisionSlow
         expr: |
           sum by (instance) (increase(fairway_decision_seconds_count[1h]))
-          - sum by (instance) (increase(fairway_decision_seconds_bucket{le="60"}[1h])) > 0
+          - sum by (instance) (increase(fairway_decision_seconds_bucket{le=~"60|60[.]0"}[1h])) > 0
         labels: {severity: info}
         annotations:
           summary: "After a fault {{ $labels.instance }} changed the answer more than a minute later."
