@@ -8,6 +8,7 @@
 #include "policies/report/alarms.hpp"
 
 #include <map>
+#include <optional>
 
 namespace fairway::daemon::exposition {
 
@@ -29,6 +30,18 @@ std::string shared_label(const IncidentPage& p) {
     using enum IncidentPage::Delivery;
     if (!p.shared) return "";
     return p.delivery == always ? "true" : p.delivery == when_steady ? "pending" : "held";
+}
+
+/// The age of the latest maintenance of the whole datacenter, if it has one.
+std::optional<Duration> maintenance_age(const Report& r, const std::string& datacenter) {
+    std::optional<Duration> latest;
+    for (const Override& o : r.overrides) {
+        const bool whole = !datacenter.empty() && o.scope == Scope{"", datacenter, ""};
+        if (o.kind != Override::Kind::maintenance || o.rests || !whole) continue;
+        const Duration age = r.at.wall - o.since;
+        if (!latest || age < *latest) latest = age;
+    }
+    return latest;
 }
 
 } // namespace
@@ -63,6 +76,15 @@ void daemon_itself(Page& page, const Report& r, Duration age) {
                      "1 if the node and this one are connected in both directions. Only in a cluster.");
         for (const auto& n : r.cluster->nodes)
             heard.add({{"node", n.name}, {"datacenter", n.datacenter}}, n.heard);
+        Family info(page, gauge, "node_info", "Always 1. The labels identify this node. Only in a cluster.");
+        Family maintenance(page, gauge, "node_maintenance_age_seconds",
+                           "Time since the whole datacenter of the node was put under maintenance; absent "
+                           "otherwise. Only in a cluster.");
+        for (const auto& n : r.cluster->nodes) {
+            if (n.name == r.cluster->self) info.add({{"node", n.name}, {"datacenter", n.datacenter}}, 1);
+            if (const auto lasted = maintenance_age(r, n.datacenter))
+                maintenance.add({{"node", n.name}, {"datacenter", n.datacenter}}, seconds(*lasted));
+        }
     }
     Family incidents(page, gauge, "incident", "1 for each open incident.");
     for (const auto& i : r.incidents)

@@ -300,6 +300,66 @@ tests:
       - {expr: 'count(ALERTS{alertname="FairwayUnreachable"})', eval_time: 4m, exp_samples: []}
       - {expr: 'count(ALERTS{alertname="FairwayUnreachable", alertstate="firing"})', eval_time: 8m, exp_samples: [{labels: '{}', value: 1}]}
 
+  - name: "a name server under maintenance is planned until the maintenance ends"
+    interval: 1m
+    input_series:
+      - {series: 'up{job="fairway", instance="a:9553"}', values: "1 0x20"}
+      - {series: 'up{job="fairway", instance="b:9553"}', values: "1x21"}
+      - {series: 'fairway_node_info{job="fairway", instance="a:9553", node="ns1", datacenter="east"}', values: "1 stale"}
+      - {series: 'fairway_node_info{job="fairway", instance="b:9553", node="ns2", datacenter="west"}', values: "1x21"}
+      - {series: 'fairway_node_maintenance_age_seconds{job="fairway", instance="b:9553", node="ns1", datacenter="east"}', values: "0+60x14 stale"}
+    alert_rule_test:
+      - eval_time: 14m
+        alertname: FairwayUnreachable
+        exp_alerts:
+          - exp_labels: {job: fairway, instance: "a:9553", severity: info, planned: "true"}
+            exp_annotations:
+              summary: "Prometheus cannot reach a:9553, whose datacenter is under maintenance."
+              description: "Start this name server before you end the maintenance."
+    promql_expr_test:
+      - expr: &unreachable count by (instance, severity) (ALERTS{alertname="FairwayUnreachable", alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{labels: '{instance="a:9553", severity="critical"}', value: 1}]
+
+  - name: "a maintenance covers no name server in another datacenter or job, and none when all are down"
+    interval: 1m
+    input_series:
+      - {series: 'up{job="fairway", instance="a"}', values: "1 0x20"}
+      - {series: 'up{job="fairway", instance="b"}', values: "1 0x20"}
+      - {series: 'up{job="fairway", instance="c"}', values: "1x9 0x10"}
+      - {series: 'up{job="fairway-test", instance="d"}', values: "1 0x20"}
+      - {series: 'fairway_node_info{job="fairway", instance="a", node="ns1", datacenter="east"}', values: "1 stale"}
+      - {series: 'fairway_node_info{job="fairway", instance="b", node="ns2", datacenter="west"}', values: "1 stale"}
+      - {series: 'fairway_node_info{job="fairway-test", instance="d", node="ns1", datacenter="east"}', values: "1 stale"}
+      # ns1 was stopped cleanly, and Prometheus does not scrape the witness. Neither may stand in for ns2.
+      - {series: 'fairway_nodes_stopped{job="fairway", instance="c"}', values: "0 1x8 stale"}
+      - {series: 'fairway_node_maintenance_age_seconds{job="fairway", instance="c", node="ns1", datacenter="east"}', values: "0+60x9 stale"}
+      - {series: 'fairway_node_maintenance_age_seconds{job="fairway", instance="c", node="witness", datacenter="east"}', values: "0+60x9 stale"}
+    promql_expr_test:
+      - expr: *unreachable
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{instance="a", severity="info"}', value: 1}
+          - {labels: '{instance="b", severity="critical"}', value: 1}
+          - {labels: '{instance="d", severity="critical"}', value: 1}
+      - expr: *unreachable
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{instance="a", severity="critical"}', value: 1}
+          - {labels: '{instance="b", severity="critical"}', value: 1}
+          - {labels: '{instance="c", severity="critical"}', value: 1}
+          - {labels: '{instance="d", severity="critical"}', value: 1}
+
+  - name: "a maintenance is planned for a day, also if Prometheus was stopped with the name server"
+    interval: 1m
+    input_series:
+      - {series: 'up{job="fairway", instance="a"}', values: "1 stale _x10 0x20"}
+      - {series: 'fairway_node_info{job="fairway", instance="a", node="ns1", datacenter="east"}', values: "1 stale"}
+      - {series: 'fairway_node_maintenance_age_seconds{job="fairway", instance="b", node="ns1", datacenter="east"}', values: "_x12 85920+60x20"}
+    promql_expr_test:
+      - {expr: *unreachable, eval_time: 19m, exp_samples: [{labels: '{instance="a", severity="info"}', value: 1}]}
+      - {expr: *unreachable, eval_time: 22m, exp_samples: [{labels: '{instance="a", severity="critical"}', value: 1}]}
+
   - name: "what the resolvers get"
     interval: 15s
     input_series:

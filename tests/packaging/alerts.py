@@ -63,6 +63,8 @@ class World:
         self.scraped["fairway_member_certificate_expiry_timestamp_seconds"] = self.scraped["fairway_member_probe_seconds"]
         # Nothing here is a cluster; tests/integration/cluster/cluster_pages.py sees these.
         self.scraped.update(fairway_node_heard={"node", "datacenter"}, fairway_nodes_stopped=set())
+        # tests/unit/daemon/metrics_test.cpp sees these, which also need a cluster.
+        self.scraped.update(fairway_node_info={"node", "datacenter"}, fairway_node_maintenance_age_seconds={"node", "datacenter"})
         # Nothing here locates clients; tests/integration/traffic/locating.py sees this one.
         self.scraped["fairway_data_file_age_seconds"] = {"file", "kind"}
 

@@ -255,7 +255,7 @@ cluster: {nodes: {ns1: {url: "https://ns1.example.net:9555"}, ns2: {url: "https:
     equal(world.get("configmap", "node-fairway")["data"]["a.zone"], files["a.zone"], "the file")
 
 
-@story("an alert fires for the pod that is missing, and not during a replacement")
+@story("an alert fires for the pod that is missing, and not during a replacement or a maintenance")
 def _(world: World) -> None:
     values: dict[str, object] = {"replicaCount": 2, "serviceMonitor": {"enabled": True}, "prometheusRule": {"enabled": True, "shared": False}}
     (world.work / "rules.yml").write_text(json.dumps(world.rendered(values)["PrometheusRule", "a-fairway"]["spec"]))
@@ -265,7 +265,10 @@ def _(world: World) -> None:
     (world.work / "test.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": [{
         "interval": "1m", "input_series": [{"series": up(0), "values": "1 1 stale _ 1x10"}, {"series": up(1), "values": "1x4 stale"}],
         "promql_expr_test": [{"expr": firing, "eval_time": "3m"}, {"expr": firing, "eval_time": "7m"},
-                             {"expr": firing, "eval_time": "9m", "exp_samples": [missing]}]}]}))
+                             {"expr": firing, "eval_time": "9m", "exp_samples": [missing]}]}, {
+        "interval": "1m", "input_series": [{"series": up(0), "values": "1x10"},
+                                           {"series": up(1).replace("up", "fairway:node_info:maintenance"), "values": "1x4 stale"}],
+        "promql_expr_test": [{"expr": firing, "eval_time": "4m"}, {"expr": firing, "eval_time": "9m", "exp_samples": [missing]}]}]}))
     world.shell("promtool test rules test.yml")
 
 

@@ -238,14 +238,33 @@ groups:
 
   - name: fairway-node
     rules:
+      # The node name of each instance, kept while it is down. The last line covers an outage of Prometheus and a missing pod.
+      - record: fairway:node_info:held
+        expr: |
+          fairway_node_info
+          or on (job, instance) (fairway:node_info:held and on (job, instance) up == 0)
+          or on (job, instance) max_over_time(fairway_node_info[1d])
+      # Only a reachable node reports a maintenance, so the loss of all nodes is never planned. Work is planned for a day.
+      - record: fairway:node_info:maintenance
+        expr: fairway:node_info:held and on (job, node) fairway_node_maintenance_age_seconds < 86400
       # A node of a cluster that was stopped cleanly has five minutes for its reboot.
       - alert: FairwayUnreachable
-        expr: up{job=~"fairway.*"} == 0 unless on (job) (count by (job) (up == 0) <= max by (job) (fairway_nodes_stopped))
+        expr: |
+          up{job=~"fairway.*"} == 0
+          unless on (job) (count by (job) (up == 0) <= max by (job) (fairway_nodes_stopped))
+          unless on (job, instance) fairway:node_info:maintenance
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "Prometheus cannot reach {{ $labels.instance }}."
           description: "Check that fairwayd runs and answers queries:\nsystemctl status fairwayd"
+      - alert: FairwayUnreachable
+        expr: up{job=~"fairway.*"} == 0 and on (job, instance) fairway:node_info:maintenance
+        for: 1m
+        labels: {severity: info, planned: "true"}
+        annotations:
+          summary: "Prometheus cannot reach {{ $labels.instance }}, whose datacenter is under maintenance."
+          description: "Start this name server before you end the maintenance."
       - alert: FairwayStateOld
         expr: fairway_state_age_seconds > 60
         labels: {severity: critical}

@@ -110,6 +110,26 @@ TEST_CASE("the age of a freeze is on the page") {
     CHECK(has(page_of(report), R"(fairway_freeze_age_seconds{service="www.test"} 90)"));
 }
 
+TEST_CASE("a node identifies itself, and lists the nodes whose whole datacenter is under maintenance") {
+    Report report;
+    report.cluster = ClusterReport{.self = "ns2", .nodes = {{"ns1", "east"}, {"ns2", "west"}}};
+    const auto set = [&](Override::Kind kind, const Scope& scope, std::chrono::seconds age) -> Override& {
+        return report.overrides.emplace_back(
+            Override{.kind = kind, .scope = scope, .since = report.at.wall - age});
+    };
+    set(Override::Kind::maintenance, {"", "east", ""}, 90s);
+    set(Override::Kind::maintenance, {"", "east", ""}, 200s);
+    set(Override::Kind::maintenance, {"www.test", "west", ""}, 10s);
+    set(Override::Kind::maintenance, {"", "west", "shops"}, 10s);
+    set(Override::Kind::maintenance, {"", "west", ""}, 10s).rests = true;
+    set(Override::Kind::drain, {"", "west", ""}, 10s);
+    const std::string page = page_of(report);
+    CHECK(has(page, R"(fairway_node_info{node="ns2",datacenter="west"} 1)"));
+    CHECK(page.find(R"(fairway_node_info{node="ns1")") == page.npos);
+    CHECK(has(page, R"(fairway_node_maintenance_age_seconds{node="ns1",datacenter="east"} 90)"));
+    CHECK(page.find(R"(fairway_node_maintenance_age_seconds{node="ns2")") == page.npos);
+}
+
 TEST_CASE("active, preferred, switch, mode, alarms and counts are on the page") {
     const std::string page = page_of(a_report());
     CHECK(has(page, R"(fairway_service_active{service="shop.test",datacenter="east"} 1)"));

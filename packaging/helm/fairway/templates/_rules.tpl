@@ -5,7 +5,9 @@ name: {{ $name }}-pods
 rules:
   {{- range until (int .Values.replicaCount) }}
   - alert: FairwayPodMissing
-    expr: absent(up{job="fairway", namespace="{{ $.Release.Namespace }}", instance="{{ $name }}-{{ . }}"})
+    expr: |
+      absent(up{job="fairway", namespace="{{ $.Release.Namespace }}", instance="{{ $name }}-{{ . }}"})
+      unless on (job, namespace, instance) fairway:node_info:maintenance
     for: 3m
     labels: {severity: critical}
     annotations:
