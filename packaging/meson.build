@@ -40,7 +40,8 @@ foreach file, place : other_shells
 endforeach
 install_data('openapi/fairway.yaml', rename: 'fairway-api.yaml', install_dir: get_option('datadir') / 'fairway')
 # The alert rules are in the chart, whose folder must be complete. prometheus/ has a link to them.
-install_data('helm/fairway/fairway-rules.yml', 'prometheus/alertmanager.yml', install_dir: get_option('datadir') / 'fairway')
+install_data('helm/fairway/fairway-rules.yml', 'helm/fairway/fairway-health-rules.yml', 'prometheus/alertmanager.yml',
+  install_dir: get_option('datadir') / 'fairway')
 install_data('prometheus/alertmanager-slack.yml', 'prometheus/alertmanager-teams.yml', 'prometheus/alertmanager-pagerduty.yml',
   'prometheus/fairway.tmpl', install_dir: get_option('datadir') / 'fairway')
 install_data('systemd/late-address.conf', install_dir: get_option('datadir') / 'fairway')

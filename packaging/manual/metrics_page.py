@@ -26,7 +26,7 @@ SECTIONS = {
 
 INTRODUCTION = """# Metrics
 
-<!-- Generated from daemon/metrics*.cpp and packaging/prometheus/fairway-rules.yml by packaging/manual/generate.py. Do not edit. -->
+<!-- Generated from daemon/metrics*.cpp and packaging/prometheus/fairway*-rules.yml by packaging/manual/generate.py. Do not edit. -->
 
 `fairwayd` exports these metrics in the Prometheus text format at `http.listen`. The [glossary](glossary.md) defines the terms.
 
@@ -49,9 +49,12 @@ RULES = """
 incident become a single [page](incidents.md#pages). [Alarms](alarms.md) has the remedies for the conditions that the daemon detects.
 Words in capitals, such as SERVICE, stand for label values.
 
-| alert | severity | pending for | summary |
-|---|---|---|---|
-| `FairwayIncident` | of the incident | | The cause of an incident, its outcome and the affected services. |
+If Fairway posts to Alertmanager itself, load `fairway-health-rules.yml` instead. The column "health" marks
+[its alerts](incidents.md#health-rules).
+
+| alert | severity | pending for | health | summary |
+|---|---|---|---|---|
+| `FairwayIncident` | of the incident | | | The cause of an incident, its outcome and the affected services. |
 """
 
 
@@ -98,15 +101,18 @@ def metrics() -> list[Metric]:
 
 def alert_rows() -> list[str]:
     rows = []
+    health = (ROOT / "packaging" / "prometheus" / "fairway-health-rules.yml").read_text()
     for rule in (ROOT / "packaging" / "prometheus" / "fairway-rules.yml").read_text().split("- alert: ")[1:]:
         name = rule.split()[0]
         if name == "FairwayIncident":  # its text comes from the daemon
             continue
         severity = re.search(r"labels: \{severity: (\w+)", rule)
         pending = re.search(r"^ +for: (\w+)", rule, re.M)
-        summary = re.sub(r"\{\{ \$(?:labels\.)?(\w+)[^}]*\}\}", lambda m: m[1].upper(), re.findall(r'summary: "(.*)"', rule)[0])
+        template = re.findall(r'summary: "(.*)"', rule)[0]  # unlike the name, it is unique
+        summary = re.sub(r"\{\{ \$(?:labels\.)?(\w+)[^}]*\}\}", lambda m: m[1].upper(), template)
         inherited = "of the alarm" if "fairway_alarm" in rule else "of the incident"
-        rows.append(f"| `{name}` | {severity[1] if severity else inherited} | {pending[1] if pending else ''} | {summary} |\n")
+        rows.append(f"| `{name}` | {severity[1] if severity else inherited} | {pending[1] if pending else ''} | "
+                    f"{'yes' if template in health else ''} | {summary} |\n")
     return rows
 
 

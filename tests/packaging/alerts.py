@@ -7,9 +7,12 @@ import re
 import subprocess
 import urllib.request
 
+import yaml
+
 from packages import PACKAGING, CHECKS, HEAD, SHOP, Failure, Fairwayd, Process, check, equal, shop, story, tell, two_sites, wait_until, words
 
 RULES = PACKAGING / "prometheus" / "fairway-rules.yml"
+HEALTH_RULES = RULES.with_name("fairway-health-rules.yml")
 DASHBOARD = PACKAGING / "grafana" / "fairway.json"
 TOLD = 'alerts: {webhooks: ["http://$nobody:9/"]}\n'  # nobody listens; that there are figures of it is enough
 BROKEN = """
@@ -89,10 +92,26 @@ class World:
 
 @story("promtool: the rules do what their tests say")
 def _(world):
-    result = subprocess.run(["promtool", "test", "rules", RULES.with_name("fairway-rules-test.yml")], capture_output=True, text=True, timeout=180)
+    tests = [path.with_stem(f"{path.stem}-test") for path in (RULES, HEALTH_RULES)]
+    result = subprocess.run(["promtool", "test", "rules", *tests], capture_output=True, text=True, timeout=180)
     check(result.returncode == 0, result.stdout + result.stderr)
     equal(set(re.findall(r"alert: (\w+)", RULES.read_text())) - set(re.findall(r"Fairway\w+", RULES.with_name("fairway-rules-test.yml").read_text())),
           set(), "alerts without a test")
+
+
+@story("the health rules are copies from the complete file, and four of them have one more exception")
+def _(world):
+    complete, health = ([rule for group in yaml.safe_load(path.read_text())["groups"] for rule in group["rules"]] for path in (RULES, HEALTH_RULES))
+    complete = [{**rule, "expr": rule["expr"].strip()} for rule in complete]
+    narrower = []
+    for rule in health:
+        expression = rule["expr"].strip()
+        if rule.get("record") == "fairway:node_info:lost" or {**rule, "expr": expression} in complete:
+            continue
+        common, _, exception = expression.rpartition("\n")
+        check({**rule, "expr": common} in complete and exception.startswith("unless "), f"{RULES.name} has no rule like {rule}")
+        narrower.append(rule["alert"])
+    equal(narrower, ["FairwayUnreachable", "FairwayNotificationsFail", "FairwayNodesDisagree", "FairwayLooksLate"], "the narrower alerts")
 
 
 @story("a switch that waits for a person reaches Alertmanager by our rules", stop=True)
@@ -126,7 +145,7 @@ def _(world):
 
 @story("every metric and label that the rules and the dashboard name is on the page")
 def _(world):
-    world.are_there("rules", "\n".join(re.sub(r"\{\{.*?\}\}", "", line) for line in RULES.read_text().splitlines()
+    world.are_there("rules", "\n".join(re.sub(r"\{\{.*?\}\}", "", line) for line in (RULES.read_text() + HEALTH_RULES.read_text()).splitlines()
                                        if not re.match(r"\s*(#|summary|description)", line)))
     expressions = []
 

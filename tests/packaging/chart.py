@@ -262,14 +262,20 @@ def _(world: World) -> None:
     up = 'up{{job="fairway", namespace="fairway", instance="a-fairway-{}"}}'.format
     firing = 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
     missing = {"labels": '{alertname="FairwayPodMissing", instance="a-fairway-1"}', "value": 1}
-    (world.work / "test.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": [{
-        "interval": "1m", "input_series": [{"series": up(0), "values": "1 1 stale _ 1x10"}, {"series": up(1), "values": "1x4 stale"}],
-        "promql_expr_test": [{"expr": firing, "eval_time": "3m"}, {"expr": firing, "eval_time": "7m"},
-                             {"expr": firing, "eval_time": "9m", "exp_samples": [missing]}]}, {
-        "interval": "1m", "input_series": [{"series": up(0), "values": "1x10"},
-                                           {"series": up(1).replace("up", "fairway:node_info:maintenance"), "values": "1x4 stale"}],
-        "promql_expr_test": [{"expr": firing, "eval_time": "4m"}, {"expr": firing, "eval_time": "9m", "exp_samples": [missing]}]}]}))
+    fires = {"expr": firing, "eval_time": "9m", "exp_samples": [missing]}
+    tests = [{"interval": "1m", "input_series": [{"series": up(0), "values": "1 1 stale _ 1x10"}, {"series": up(1), "values": "1x4 stale"}],
+              "promql_expr_test": [{"expr": firing, "eval_time": "3m"}, {"expr": firing, "eval_time": "7m"}, fires]}]
+    for exception in ("fairway:node_info:maintenance", "fairway:node_info:lost"):
+        series = [{"series": up(0), "values": "1x10"}, {"series": up(1).replace("up", exception), "values": "1x4 stale"}]
+        tests.append({"interval": "1m", "input_series": series, "promql_expr_test": [{"expr": firing, "eval_time": "4m"}, fires]})
+    (world.work / "test.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": tests}))
     world.shell("promtool test rules test.yml")
+
+
+@story("healthOnly selects the packaged rules about Fairway's own health")
+def _(world: World) -> None:
+    rule = world.rendered({"prometheusRule": {"enabled": True, "healthOnly": True}})["PrometheusRule", "a-fairway"]
+    equal(rule["spec"], yaml.safe_load((ROOT / "packaging/prometheus/fairway-health-rules.yml").read_text()), "rules")
 
 
 @story("the API server accepts a digest, another name, spread constraints and the spec of each Service")

@@ -3,6 +3,8 @@
 #     rule_files: [/usr/share/fairway/fairway-rules.yml]
 #     scrape_configs: [{job_name: fairway, static_configs: [{targets: ["ns1.example.com:9553", "ns2.example.com:9553"]}]}]
 #
+# If fairwayd posts to Alertmanager itself (`alerts.alertmanager`), load fairway-health-rules.yml instead. Never load both.
+#
 # Severities: critical pages an operator, warning needs attention the same day, and info is for dashboards. fairwayd raises and
 # clears its own alarms (fairway_alarm). The rules add a text to each, and FairwayAlarm covers those without a rule.
 # Set scrape_interval and evaluation_interval to 10s or less: both delay a page.

@@ -79,6 +79,8 @@ prometheusRule:
   enabled: false
   # The rules for all name servers. Set it to false in all but one release of a Prometheus.
   shared: true
+  # Only the rules about Fairway's own health. Set it to true if the configuration has `alerts.alertmanager`.
+  healthOnly: false
   labels: {}
 
 # OpenShift assigns the ids: set runAsUser, runAsGroup and fsGroup to null there.

@@ -1,6 +1,7 @@
 {{- $groups := list -}}
 {{- if dig "shared" true .Values.prometheusRule -}}
-  {{- $groups = (.Files.Get "fairway-rules.yml" | required "the chart lacks fairway-rules.yml" | fromYaml).groups -}}
+  {{- $file := dig "healthOnly" false .Values.prometheusRule | ternary "fairway-health-rules.yml" "fairway-rules.yml" -}}
+  {{- $groups = (.Files.Get $file | required (print "the chart lacks " $file) | fromYaml).groups -}}
 {{- end -}}
 {{- /* The rule relies on the labels that the chart's ServiceMonitor sets. */ -}}
 {{- if and .Values.serviceMonitor.enabled (int .Values.replicaCount) -}}

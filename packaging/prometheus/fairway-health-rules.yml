@@ -1,0 +1,1 @@
+../helm/fairway/fairway-health-rules.yml
