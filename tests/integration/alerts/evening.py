@@ -22,6 +22,8 @@ from lab.fairwayd import program
 LONG = bool(os.environ.get("FAIRWAY_LONG"))
 SINCE = r"(?:\d+ \w+, )?\d\d:\d\d UTC"  # a time on another day has its date
 EAST_FAILS = rf"All checks in east have been failing since {SINCE}\."
+# The last commit of the write test may not have reached it.
+STANDBY_STATE = r"[Tt]he database in west (had caught up|was \d+ms behind)"
 
 
 class World(Evening):
@@ -87,9 +89,10 @@ def _(world: World) -> None:
     approve = f"fairwayctl approve {world.fairway.service(SHOP)['switch']['id']}"
     equal(page.commands()[:1], [approve], "command of the decision")
     for words in ("1 pending approval", "Situation", "west can take over, but the failover needs approval.", "Possible data loss",
-                  "the database in west had caught up", "Steps after approval", "Traffic goes to west instead of east.", "down since",
+                  "Steps after approval", "Traffic goes to west instead of east.", "down since",
                   "Needs an operator 3", "Moved 9", "last known primary", "standby, lag"):
         check(words in page.text, f"{words!r} in: {page.text}")
+    check(re.search(STANDBY_STATE, page.text), page.text)
     dry = [line.strip() for line in world.fairway.ctl("approve", "shop", "--dry-run").splitlines()]
     equal([line for line in dry[1:] if line not in page.text], [], "what the dry run tells, and the page does not")
     told = world.fairway.ctl("history")
@@ -117,7 +120,7 @@ def _(world: World) -> None:
         said = b""
         while not said.endswith(b"(yes or no) "):
             said += os.read(ours, 4096)
-        check(b"the database in west had caught up" in said and b"Traffic goes to west" in said, said.decode())
+        check(re.search(STANDBY_STATE, said.decode()) and b"Traffic goes to west" in said, said.decode())
         os.write(ours, b"no\n")
         equal(asked.wait(20), 1, "status")
         os.close(ours)
