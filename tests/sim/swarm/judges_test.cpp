@@ -182,7 +182,9 @@ TEST_CASE("swarm: Fenced finds a stopped primary that is neither replaced nor st
     Event isolation = loss_of_east;
     isolation.kind = Kind::site_isolation;
     isolation.lasts = 5min;
-    check_finds(runbook_world({isolation}), lies(Step::promote), "Fenced", "no database accepts writes");
+    Schedule world = runbook_world({isolation});
+    world.setup.shipped_fence = {.power_off_takes = 1s}; // After a power-off, no lag is an excuse.
+    check_finds(world, lies(Step::promote), "Fenced", "no database accepts writes");
 }
 
 TEST_CASE("swarm: the judges of the guarantees find hooks without a cause") {

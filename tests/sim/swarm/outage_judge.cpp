@@ -134,6 +134,10 @@ void OutageJudge::look(const Subject& s) {
     if (is_critical(report, s.title()) || std::ranges::any_of(stage_.running(), pages) || !visible ||
         stage_.probe_errors.within(now, outage_slack))
         return o.unreported.reset();
+    const auto works = [&](const Endpoint& e) { return healthy[e.datacenter]; };
+    if (s.service.on_all_down.mode == OnAllDown::Mode::all && s.served.servfail + s.served.nodata == 0 &&
+        std::ranges::all_of(s.service.endpoints, works))
+        return; // Clients get the addresses of all sites, and all of them work.
     if (empty && s.service.family && s.served.nodata > 0) return; // No endpoint may have this family.
     if (s.served.servfail > 0 && s.excluded() && stage_.excused(Excuse::forced_out)) return;
     if (now - o.unreported.emplace(o.unreported.value_or(now)) > alarm_within)
