@@ -52,6 +52,12 @@ std::string without_foreign_text(std::string_view text) {
     return own.append(text);
 }
 
+std::string shell_word(std::string_view argument) {
+    // Names and switch IDs contain no quotes.
+    const std::string text(argument);
+    return text.find_first_of(" *") == std::string::npos ? text : "'" + text + "'";
+}
+
 std::string to_string(const std::vector<Offer>& offers) {
     std::string text;
     for (const Offer& offer : offers) {

@@ -20,6 +20,9 @@ std::string unmarked(std::string text);
 /// mark, all the rest is omitted.
 std::string without_foreign_text(std::string_view text);
 
+/// An argument of an offered command, in quotes if a shell would split or expand it: 'www.example.com A'.
+std::string shell_word(std::string_view argument);
+
 /// A command, and when or why to run it.
 struct Offer {
     std::string condition; ///< "to fail back"

@@ -1,4 +1,5 @@
 // approve: let a switch that waits for a person go on.
+#include "config/message.hpp"
 #include "daemon/ctl/approve_datacenter.hpp"
 #include "daemon/ctl/names.hpp"
 
@@ -43,7 +44,7 @@ int approve_of_service(Context& c) {
     if (c.flag("dry-run")) return approve(c, id, true);
     ignore_arguments(c, {"yes"}, "without the switch ID");
     if (c.terminal.converses()) return approve_shown(c, id);
-    return complain(c, "Without a terminal, the switch id is required: fairwayctl approve " + id);
+    return complain(c, "Without a terminal, the switch id is required: fairwayctl approve " + shell_word(id));
 }
 
 int run_approve(Context& c) {

@@ -1,4 +1,5 @@
 // Waiting for a switch, with a line on stderr for each step.
+#include "config/message.hpp"
 #include "config/sentence.hpp"
 #include "config/title.hpp"
 #include "daemon/ctl/command.hpp"
@@ -55,7 +56,7 @@ int ended(Context& c, const daemon::JsonValue& service, std::string to, const st
     const std::string failure = known && active == to ? last.text("promote_error") : "";
     if (!failure.empty())
         c.terminal.error(as_sentence(failure) + " Writes may fail in " + to + ". For the next steps:",
-                         "fairwayctl status " + service.text("name"));
+                         "fairwayctl status " + shell_word(service.text("name")));
     return there && failure.empty() ? ok : refused;
 }
 
@@ -64,7 +65,8 @@ int needs_person(Context& c, const daemon::JsonValue& running) {
     for (const char* why : {"fence_warning", "failure"}) add_sentence(text, running.text(why));
     if (running.text("resume") == "fence" && !running.text("fence_warning").empty())
         text += " If you know that the old primary is off, approve with --accept-two-primaries.";
-    c.terminal.error(text + " To preview it:", "fairwayctl approve " + running.text("id") + " --dry-run");
+    c.terminal.error(text + " To preview it:",
+                     "fairwayctl approve " + shell_word(running.text("id")) + " --dry-run");
     return waiting;
 }
 

@@ -1,5 +1,6 @@
 // Everything that the daemon reports, in tables as wide as they have to be.
 #include "config/counted.hpp"
+#include "config/message.hpp"
 #include "config/sentence.hpp"
 #include "config/time.hpp"
 #include "config/title.hpp"
@@ -236,7 +237,8 @@ void switches(Context& c, const JsonValue& report, const StatedFaults& stated) {
         for (const std::string& trouble : {unstated("fence_warning"), has_alarm ? "" : unstated("failure")})
             if (!trouble.empty()) c.terminal.line("  " + trouble, Colour::bad);
         if (w.text("step") == "awaiting approval")
-            c.terminal.message("To preview it: fairwayctl approve " + w.text("id") + " --dry-run");
+            c.terminal.message("To preview it: fairwayctl approve " + shell_word(w.text("id")) +
+                               " --dry-run");
     }
     note_omitted(c, omitted, "switching service");
     show_progress(c, report);

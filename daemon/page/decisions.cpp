@@ -1,5 +1,6 @@
 // What waits for a person: what is known, what could be lost, what the approval would do, and the command.
 #include "config/counted.hpp"
+#include "config/message.hpp"
 #include "config/sentence.hpp"
 #include "daemon/page/status.hpp"
 #include "policies/incidents/incidents.hpp"
@@ -20,7 +21,7 @@ std::string effect(const Facts& f, const Switch& w, const Stake& stake) {
     const auto told = f.if_approved.find(w.id);
     if (told == f.if_approved.end() || told->second.empty()) // the daemon is busy, or the switch has gone on
         return "No preview is available. To request one:" +
-               command("fairwayctl approve " + w.id + " --dry-run");
+               command("fairwayctl approve " + shell_word(w.id) + " --dry-run");
     std::string lines;
     for (const std::string& line : told->second)
         if (line.find(stake.command) == line.npos && stake.loss.find(line) == line.npos)

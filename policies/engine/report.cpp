@@ -1,4 +1,5 @@
 // What the engine knows, as plain values: the report.
+#include "config/message.hpp"
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/engine/report_parts.hpp"
@@ -428,7 +429,8 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
         stake.first.empty() ? to_string(danger.approval(w.id)) : command_text(Approve{w.id}, s, c);
     stake.barred = !stake.restart.empty() && danger.bars_approval();
     if (stake.barred)
-        stake.command = danger.unfence.empty() ? "fairwayctl status " + c.service.title() : danger.unfence;
+        stake.command =
+            danger.unfence.empty() ? "fairwayctl status " + shell_word(c.service.title()) : danger.unfence;
     return stake;
 }
 

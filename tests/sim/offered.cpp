@@ -1,6 +1,7 @@
 #include "tests/sim/offered.hpp"
 
 #include <algorithm>
+#include <iomanip>
 #include <set>
 #include <sstream>
 #include <stdexcept>
@@ -16,7 +17,7 @@ class CommandLine {
   public:
     explicit CommandLine(const std::string& line) {
         std::istringstream in(line);
-        for (std::string word; in >> word;) words_.push_back(word);
+        for (std::string word; in >> std::quoted(word, '\'');) words_.push_back(word);
     }
 
     bool flag(const std::string& name) { return std::erase(words_, "--" + name) > 0; }
@@ -34,12 +35,6 @@ class CommandLine {
         std::string first = words_.front();
         words_.erase(words_.begin());
         return first;
-    }
-
-    /// One half of `families: independent` has two words.
-    std::string service() {
-        const std::string name = word();
-        return !words_.empty() && (words_[0] == "A" || words_[0] == "AAAA") ? name + " " + word() : name;
     }
 
     policies::Scope scope() {
@@ -72,18 +67,18 @@ std::optional<policies::Command> command_of(CommandLine& line) {
         return Command{EndOverride{line.scope(), Kind::maintenance}};
     if (verb == "force" && line.word() == "off") return Command{EndOverride{line.scope(), Kind::force_up}};
     if (verb == "weight") return weight_command(line);
-    if (verb == "rejoin") return Command{RetryRejoin{line.service()}};
-    if (verb == "preflight") return Command{Preflight{line.service()}};
-    if (verb == "failback") return Command{Failback{line.service(), line.flag("accept-unhealthy")}};
-    if (verb == "switch" && line.flag("abort")) return Command{Abort{line.service(), line.flag("force")}};
-    if (verb == "switch") return Command{Move{line.service(), line.option("to")}};
+    if (verb == "rejoin") return Command{RetryRejoin{line.word()}};
+    if (verb == "preflight") return Command{Preflight{line.word()}};
+    if (verb == "failback") return Command{Failback{line.word(), line.flag("accept-unhealthy")}};
+    if (verb == "switch" && line.flag("abort")) return Command{Abort{line.word(), line.flag("force")}};
+    if (verb == "switch") return Command{Move{line.word(), line.option("to")}};
     const bool two = line.flag("accept-two-primaries"), unknown = line.flag("accept-unknown"),
                unhealthy = line.flag("accept-unhealthy");
     if (verb == "approve")
-        return Command{Approve{line.service(), false, two, unknown, line.flag("without-cluster"), unhealthy}};
+        return Command{Approve{line.word(), false, two, unknown, line.flag("without-cluster"), unhealthy}};
     if (verb == "failover")
         return Command{
-            Failover{line.service(), line.option("to"), line.flag("accept-claim"), two, unknown, unhealthy}};
+            Failover{line.word(), line.option("to"), line.flag("accept-claim"), two, unknown, unhealthy}};
     return std::nullopt;
 }
 

@@ -1,5 +1,6 @@
 #include "policies/service/database/objects.hpp"
 
+#include "config/message.hpp"
 #include "policies/service/database/followers.hpp"
 #include "policies/service/sites/eligibility.hpp"
 
@@ -35,8 +36,8 @@ bool can_replace(const ServiceState& s, const ServiceContext& c, EndpointIndex o
 } // namespace
 
 std::string move_first_text(const Service& service, const std::string& datacenter) {
-    return "the service uses " + datacenter + ". Move it first: fairwayctl switch " + service.title() +
-           " --to DATACENTER";
+    return "the service uses " + datacenter + ". Move it first: fairwayctl switch " +
+           shell_word(service.title()) + " --to DATACENTER";
 }
 
 bool drain_depends_on_others(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {

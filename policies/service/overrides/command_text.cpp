@@ -1,5 +1,6 @@
 #include "policies/service/overrides/command_text.hpp"
 
+#include "config/message.hpp"
 #include "policies/mistake.hpp"
 #include "policies/service/overrides/steering.hpp"
 
@@ -19,7 +20,8 @@ template<class What> std::string accepted_risks(const What& what) {
 
 std::string arguments_of(const SetOverride& set) {
     expect(set.kind == Override::Kind::weight, "only weights are offered");
-    return "weight " + set.scope.service + " " + weights_text(set.weights) + " --reason " + set.reason;
+    return "weight " + shell_word(set.scope.service) + " " + weights_text(set.weights) + " --reason " +
+           set.reason;
 }
 
 std::string arguments_of(const EndOverride& end) {
@@ -28,12 +30,12 @@ std::string arguments_of(const EndOverride& end) {
     for (const auto& [option, value] :
          {std::pair(" --service ", &end.scope.service), std::pair(" --datacenter ", &end.scope.datacenter),
           std::pair(" --tag ", &end.scope.tag), std::pair(" --address ", &end.scope.address)})
-        if (!value->empty()) scope += option + *value;
+        if (!value->empty()) scope += option + shell_word(*value);
     switch (end.kind) {
     case force_down:
     case force_up: return "force off" + scope;
     case maintenance: return "maintenance --end" + scope;
-    case weight: return "weight " + end.scope.service + " --reset";
+    case weight: return "weight " + shell_word(end.scope.service) + " --reset";
     case partial_drain:
     case address_drain:
     case drain: return "undrain" + scope;
@@ -44,27 +46,29 @@ std::string arguments_of(const EndOverride& end) {
 }
 
 std::string arguments_of(const Failover& f) {
-    return "failover " + f.service + " --to " + f.to + flag_text(f.accept_claim, "accept-claim") +
+    return "failover " + shell_word(f.service) + " --to " + f.to + flag_text(f.accept_claim, "accept-claim") +
            accepted_risks(f);
 }
 
 std::string arguments_of(const Failback& f) {
-    return "failback " + f.service + flag_text(f.accept_unhealthy, "accept-unhealthy");
+    return "failback " + shell_word(f.service) + flag_text(f.accept_unhealthy, "accept-unhealthy");
 }
 
 std::string arguments_of(const Approve& a) {
-    return "approve " + a.switch_id + accepted_risks(a) + flag_text(a.without_cluster, "without-cluster");
+    return "approve " + shell_word(a.switch_id) + accepted_risks(a) +
+           flag_text(a.without_cluster, "without-cluster");
 }
 
 std::string arguments_of(const Move& m) {
-    return "switch " + m.service + " --to " + m.to + flag_text(m.accept_unhealthy, "accept-unhealthy");
+    return "switch " + shell_word(m.service) + " --to " + m.to +
+           flag_text(m.accept_unhealthy, "accept-unhealthy");
 }
 
 std::string arguments_of(const Abort& a) {
-    return "switch " + a.service + " --abort" + flag_text(a.force, "force");
+    return "switch " + shell_word(a.service) + " --abort" + flag_text(a.force, "force");
 }
-std::string arguments_of(const Preflight& p) { return "preflight " + p.service; }
-std::string arguments_of(const RetryRejoin& r) { return "rejoin " + r.service; }
+std::string arguments_of(const Preflight& p) { return "preflight " + shell_word(p.service); }
+std::string arguments_of(const RetryRejoin& r) { return "rejoin " + shell_word(r.service); }
 
 } // namespace
 

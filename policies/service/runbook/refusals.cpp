@@ -1,5 +1,6 @@
 #include "policies/service/runbook/refusals.hpp"
 
+#include "config/message.hpp"
 #include "config/sentence.hpp"
 #include "policies/service/database/claims.hpp"
 #include "policies/service/database/cold.hpp"
@@ -232,7 +233,7 @@ std::string refusal_of(const Abort& a, const ServiceState& s, const ServiceConte
            " would restart at once, because its cause persists: " + as_sentence(w.origin.reason) +
            (w.waits() ? " It does nothing without your approval." : "") +
            " To abort it, freeze the service, then use --abort --while-frozen: fairwayctl freeze --service " +
-           c.service.title();
+           shell_word(c.service.title());
 }
 
 std::string refusal_of(const Preflight& p, const ServiceState& s, const ServiceContext& c) {

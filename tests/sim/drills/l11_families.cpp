@@ -1,4 +1,5 @@
 #include "tests/sim/drill.hpp"
+#include "tests/sim/offered.hpp"
 
 #include <algorithm>
 
@@ -18,6 +19,15 @@ std::string two(const std::string& keys, const std::string& endpoints = both) {
 }
 
 } // namespace
+
+TEST_CASE("L11: the approval that is offered for one family can be pasted into a shell") {
+    Drill s{two("policy: active_passive\nfailover: approval\n")};
+    s.runs(1min);
+    s.target("[fd00:1::1]:8080", saying::status(503));
+    s.runs(20s);
+    CHECK(offered_commands(s.report()) ==
+          std::vector<std::string>{"fairwayctl approve 'www.gtm.example.com AAAA:m0:west'"});
+}
 
 TEST_CASE("L11: a datacenter whose IPv6 looks are down leaves AAAA answers only") {
     Drill s{two("policy: weighted\n")};
