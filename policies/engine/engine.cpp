@@ -250,6 +250,7 @@ Effects Engine::State::settle(Now now) {
     end_kept_verdicts(out, now); // A command may have begun a switch to their site.
     for (auto due = dues.begin(); due != dues.end() && due->first <= now.mono; ++due) mark(due->second);
     out.append(turns(now));
+    if (find_heirs(out, now)) out.append(turns(now));
     if (end_kept_verdicts(out, now)) out.append(turns(now));
     if (advance_shifts(out, now)) out.append(turns(now));
     if (review_aliases(out, now)) {

@@ -11,6 +11,9 @@ namespace fairway::policies {
 
 namespace {
 
+/// Enough for the first probes after a start to find a primary that a fence has stopped.
+constexpr Duration heir_sought_for = 30s;
+
 bool awaits_result(const ServiceState& s, const std::string& switch_id, Hook::Step step) {
     if (step == Hook::Step::rejoin) return s.rejoin_hook.running && s.rejoin->switch_id == switch_id;
     return s.running.hook_running() && s.running->id == switch_id;
@@ -98,12 +101,25 @@ void Engine::State::bequeath(const std::string& title, const Stored& record, Eff
     const Legacy legacy =
         with_names({title, switch_in(record), rejoin_in(record), claim ? claim->system : ""}, other_names);
     if (!legacy.running && !legacy.rejoin) return;
-    const auto heir = services.empty() ? std::nullopt : heir_of(legacy, context(0, now));
-    if (!heir) return abandon(legacy, now);
-    ServiceState removed = fresh_state(*heir, *model, now.mono);
-    policies::restore(removed, record, *model, now, other_names, &plans);
-    removed.pair = after_start(removed.pair, std::nullopt, now.mono);
-    pass_on(legacy, std::move(removed), out, now);
+    abandon(legacy, now);
+    unclaimed.push_back({legacy, record, now.mono + heir_sought_for});
+    find_heirs(out, now);
+}
+
+bool Engine::State::find_heirs(Effects& out, Now now) {
+    std::erase_if(unclaimed, [&](const Unclaimed& one) {
+        return now.mono > one.until || services.empty() || model->find_titled(one.legacy.title);
+    });
+    return std::erase_if(unclaimed, [&](const Unclaimed& one) {
+               const auto heir = heir_of(one.legacy, context(0, now));
+               if (!heir) return false;
+               abandoned.erase(one.legacy.title);
+               ServiceState removed = fresh_state(*heir, *model, now.mono);
+               policies::restore(removed, one.record, *model, now, other_names, &plans);
+               removed.pair = after_start(removed.pair, std::nullopt, now.mono);
+               pass_on(one.legacy, std::move(removed), out, now);
+               return true;
+           }) > 0;
 }
 
 void Engine::State::pass_on(const Legacy& legacy, ServiceState removed, Effects& out, Now now) {

@@ -154,6 +154,14 @@ struct Engine::State {
     /// During a rollout, another node may have an operation under a title that this node has not.
     std::map<std::string, std::string> local_titles;
     std::map<std::string, Alarm> abandoned; ///< The key is the title of a service that had no heir.
+    /// An operation from before the start, whose heir may have yet to see its primary fail.
+    struct Unclaimed {
+        Legacy legacy;
+        Stored record;
+        Instant until;
+    };
+    std::vector<Unclaimed> unclaimed;
+    bool find_heirs(Effects& out, Now now);
     /// Takes the operations from the services that the next model lacks.
     std::vector<Removed> take_operations(const Model& next, Now now);
     void bequeath(Removed removed, const Model& old_model, Effects& out, Now now);

@@ -213,6 +213,21 @@ TEST_CASE("L15a: a switch outlives the service under whose name its hook runs") 
     }
 }
 
+TEST_CASE("L15a: a start without the service of a switchover does not leave its primary fenced") {
+    Drill s{both(automatic)};
+    s.program(Step::fence).takes = 1s;
+    s.runs(20s);
+    REQUIRE(s.command(Move{shop, "west"}).accepted);
+    const auto is_stopped = [&] { return s.database("east").state() != Database::State::running; };
+    REQUIRE(s.runs_until(is_stopped, 1min));
+    s.kill_daemon();
+    s.reload(file_with(service("api", automatic)));
+    s.start();
+    s.runs(25s);
+    CHECK(s.answers("api") == "west");
+    CHECK_FALSE(s.alarm("abandoned"));
+}
+
 TEST_CASE("L15a: a rollout renames the service of a switchover, in either order") {
     for (const bool runner_first : {false, true}) {
         CAPTURE(runner_first);
