@@ -248,7 +248,8 @@ void add_kind(KeyText& key, const PushCheck& c) {
 }
 
 void add_timing(KeyText& key, const CheckTiming& t) {
-    const auto& [interval, timeout, retest, hold_down, fall, rise] = t;
+    const auto& [interval, timeout, retest, hold_down, fall, rise, has_tolerance] =
+        t; // the last changes no probe
     key.add("interval", interval);
     key.add("timeout", timeout);
     key.add("retest", retest);
@@ -340,7 +341,7 @@ KindTraits kind_traits(const CheckKind& kind) {
 
 std::string key_of(const ProbeSpec& probe) {
     // target_text() writes `target` and `port`, which is the check's port where it has one.
-    const auto& [check, target, port, host, sni, datacenter, stateful, followed] = probe;
+    const auto& [check, target, port, host, sni, datacenter, stateful, followed, detection, borrowed] = probe;
     const auto& [name, kind, check_port, timing, requirements, watch, source, proxy, all_addresses,
                  proxy_protocol, any_role, max_failure_rate, withholds_password] = *check;
     // `any_role` changes no probe, and identity() writes `withholds_password`.
@@ -395,6 +396,11 @@ template<class F> std::string beyond(F add, const auto& given, const auto& usual
 std::string_view kind_name(const CheckKind& kind) { return kind_traits(kind).name; }
 std::optional<std::uint16_t> default_port(const CheckKind& kind) { return kind_traits(kind).port; }
 Reports reports_of(const CheckKind& kind) { return kind_traits(kind).reports; }
+
+bool probes_network(const CheckKind& kind) {
+    return !std::holds_alternative<PushCheck>(kind) && !std::holds_alternative<PrometheusCheck>(kind) &&
+           !std::holds_alternative<ExecCheck>(kind);
+}
 
 bool needs_primary(const Check& check) {
     const bool forwards = std::holds_alternative<EtcdCheck>(check.kind) ||

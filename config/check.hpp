@@ -22,7 +22,12 @@ struct CheckTiming {
     Duration hold_down = 30s; ///< unbroken passing before UP again
     unsigned fall = 3;        ///< failures in a row before DOWN
     unsigned rise = 5;        ///< passes in a row before UP
+    /// The file sets `fall`, `timeout` or `retest`. They are deliberate tolerances, so probes never overlap.
+    bool has_tolerance = false;
     bool operator==(const CheckTiming&) const = default;
+
+    /// How long `fall` probes take that time out one after the other.
+    Duration time_to_fall() const { return fall * timeout + (fall - 1) * retest; }
 };
 
 /// Probes that start at one address and port in a second. One thread can do no more (docs/performance.md).
@@ -58,7 +63,7 @@ struct Check {
         false; ///< of a target given by name: each is looked at, not the one that passed last
     bool proxy_protocol = false; ///< begin as a proxy does that stands in front of the target
     bool any_role = false;       ///< it says `role: any`: the service also works beside a standby
-    std::optional<double> max_failure_rate{}; ///< 0 to 1 (L2a)
+    std::optional<double> max_failure_rate{}; ///< 0 to 1; unset: the default (L2a)
     /// The password would be readable, and the file has not chosen that: the probes do not log in.
     bool withholds_password = false;
     bool operator==(const Check&) const = default;
@@ -75,6 +80,9 @@ struct Reports {
     bool role = false, quorum = false, lag = false, load = false;
 };
 Reports reports_of(const CheckKind& kind);
+
+/// Whether Fairway itself reaches the target, and neither a program nor a third party reports on it.
+bool probes_network(const CheckKind& kind);
 
 /// Whether a service needs the primary of what this check probes. It does not if the followers of the store forward
 /// writes, or if the check accepts a standby in so many words.
@@ -95,6 +103,13 @@ struct Asked {
 };
 Asked asked_of(const CheckKind& kind, const std::string& service);
 
+/// How the failures of a target are judged (L2a). A target that several services share gets the lowest.
+enum class Detection : std::uint8_t {
+    fixed,       ///< by `fall` alone, because a fence or a promotion may rest on them
+    compared,    ///< against those of the other sites, and a late probe is reported
+    overlapping, ///< in addition, the next probe starts beside a late one
+};
+
 /// One thing to look at: a check, where it is aimed, and who it pretends to ask for.
 /// Two specs with the same identity are the same probe: it runs once and is shared (L6).
 struct ProbeSpec {
@@ -110,6 +125,8 @@ struct ProbeSpec {
     /// A service follows the primary that this probe finds, so its commits are tested by default. It is no
     /// part of the identity: a service without `follow` shares the probe.
     bool followed = false;
+    Detection detection = Detection::fixed; ///< It is no part of the identity.
+    bool borrowed = false; ///< The address is that of an alias or an object. It is no part of the identity.
 
     /// Type, parameters, address, port, Host and SNI as one comparable text. Never holds a secret
     /// (files are named, not read).

@@ -197,6 +197,7 @@ struct OnAllDown {
 struct Ttl {
     Duration min = 10s; ///< from the first failed probe until quiet for `max`
     Duration max = 10s;
+    bool is_set = false; ///< The configuration has the key.
 };
 
 /// What a service must keep to when a site is lost; unset: nothing is asked.
@@ -310,6 +311,9 @@ struct Service {
 
     std::optional<std::uint16_t> group; ///< index into Model::groups: they move together
 
+    /// Its application is probed over the network, and no service of its group follows a primary or has hooks.
+    bool moves_freely = false;
+
     Failover failover = Failover::automatic;
     /// It needs approval by its `failover` or its `promote` hook, or moves together with a service that keeps deleted objects.
     bool guarded = false;
@@ -357,6 +361,12 @@ struct Service {
 struct Brake {
     double max_share = 0.5;
     Duration within = 60s;
+    bool is_set = false; ///< The configuration has `within`.
+
+    /// By default the brake keeps no failing site of a service that moves freely.
+    Brake of(const Service& service) const {
+        return {max_share, service.moves_freely && !is_set ? Duration{} : within, is_set};
+    }
 };
 
 struct Model {

@@ -105,8 +105,21 @@ bool looks_bad(const Observation& seen, const Requirements& want) {
 
 } // namespace
 
+std::optional<Lateness> lateness_of(const Cadence& cadence, const CheckTiming& timing, Detection detection,
+                                    bool requested) {
+    const Duration after = cadence.took + std::max(timing.retest, timing.timeout / 4);
+    const bool is_in_question = cadence.fails == 0 || (requested && cadence.fails >= timing.fall);
+    if (detection == Detection::fixed || !cadence.passed || !is_in_question || after >= timing.timeout)
+        return std::nullopt;
+    return Lateness{after, detection == Detection::overlapping ? most_overlapping_probes - 1 : 0};
+}
+
 std::optional<Duration> next_look(Cadence& cadence, const Observation& seen, const Check& check) {
-    if (seen.outcome == Outcome::unknown) return std::nullopt;
+    if (seen.outcome == Outcome::unknown || seen.overtaken) return std::nullopt;
+    if (seen.outcome != Outcome::fail) {
+        cadence.passed = seen.begun;
+        cadence.took = seen.ended - seen.begun;
+    }
     const bool bad = looks_bad(seen, check.requirements), answered = seen.answered();
     cadence.fails = bad ? cadence.fails + 1 : 0;
 

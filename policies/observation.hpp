@@ -133,6 +133,9 @@ struct Observation {
     std::optional<WallTime> clock{}; ///< what time the target has, where it tells
     /// An answer about us that the absence of the database would cause, too (L1a).
     bool cause_open = false;
+    /// It is no result: the probe is still running, and has taken longer than usual (L2b).
+    bool late = false;
+    bool overtaken = false;          ///< A probe that began later has passed already.
     bool delayed = false;            ///< it waited for its turn so long that its interval was not kept
 
     bool answered() const { return outcome != Outcome::unknown && !is_silence(reason); }
@@ -174,7 +177,23 @@ struct Cadence {
     unsigned fails = 0;         ///< failing results in a row
     std::optional<Role> role;   ///< last role seen, if any
     unsigned confirmations = 0; ///< quick looks still owed to a changed fact
+    /// The start and the duration of the newest probe that has passed.
+    std::optional<Instant> passed;
+    Duration took{};
+
+    bool has_overtaken(const Observation& seen) const { return passed > seen.begun; }
 };
+
+/// What a probe does if it takes longer than usual (L2b).
+struct Lateness {
+    Duration after;         ///< It is reported as late this long after its start.
+    unsigned followers = 0; ///< So many further probes may start, each when the previous one is late.
+};
+inline constexpr unsigned most_overlapping_probes = 3;
+
+/// For the probe that starts next. Unset: it is never late. `requested`: a decision waits for it.
+std::optional<Lateness> lateness_of(const Cadence& cadence, const CheckTiming& timing, Detection detection,
+                                    bool requested);
 
 /// How long after `seen.ended` the next quick look is due; nullopt: keep the interval (start to start).
 /// A failing result below `fall` and a changed role are looked at again after `retest` (L1, L2).

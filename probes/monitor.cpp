@@ -33,6 +33,7 @@ Monitor::Monitor(Loop& loop, MemberId member, CheckPtr check, LookOnce look, Rep
 
 void Monitor::look_now(StartQueue::Priority priority) {
     if (looking_ && begun_ == loop_.now().mono) return;
+    requested_ = true;
     priority_ = std::min(priority_, priority);
     if (ticket_) ticket_->raise_to(priority);
     alarm_.ring();
@@ -68,33 +69,62 @@ Task<Instant> Monitor::probe_once() {
     alarm_.clear(); // this probe serves whoever has asked for one meanwhile
     priority_ = admission_.priority;
     looking_ = true;
-    const ProbeTimeout timeout{begun_ + check_->timing.timeout, check_->timing.timeout, admission_.stalled};
+    delayed_ = begun_ - queued > check_->timing.interval / 2;
+    const bool requested = std::exchange(requested_, false);
+    Task<Observation> probing = probe(lateness_of(cadence_, check_->timing, detection_, requested));
+    Observation seen = co_await probing;
+    looking_ = false;
+    if (ticket_) ticket_->finished(abandoned_);
+    const Instant due = next_start(seen);
+    report_(std::move(seen));
+    co_return due;
+}
+
+Task<Observation> Monitor::probe(std::optional<Lateness> lateness) {
+    const Instant begun = loop_.now().mono;
+    ProbeTimeout timeout{begun + check_->timing.timeout, check_->timing.timeout, admission_.stalled};
+    if (lateness) {
+        timeout.late = begun + lateness->after;
+        timeout.on_late = [this, &lateness] { on_late(*lateness); };
+    }
     Reason silence = Reason::internal;
     Finding found;
+    ++running_;
     try {
         Task<Finding> limited = limit_probe(loop_, look_(silence), timeout, silence);
         found = co_await limited;
     } catch (const std::exception& e) { found = because(Reason::internal, e.what()); }
-    co_return finish(std::move(found), queued);
-}
-
-Instant Monitor::finish(Finding found, Instant queued) {
+    --running_;
+    abandoned_ = found.abandoned;
     Observation seen{.member = member_,
                      .outcome = found.outcome,
                      .reason = found.reason,
                      .detail = std::move(found.detail),
                      .facts = std::move(found.facts),
-                     .begun = begun_,
+                     .begun = begun,
                      .ended = loop_.now().mono,
                      .perhaps_ours = found.perhaps_ours,
                      .clock = found.clock,
-                     .cause_open = found.cause_open};
-    seen.delayed = begun_ - queued > check_->timing.interval / 2;
-    looking_ = false;
-    if (ticket_) ticket_->finished(found.abandoned);
-    const Instant due = next_start(seen);
+                     .cause_open = found.cause_open,
+                     .delayed = delayed_};
+    seen.overtaken = cadence_.has_overtaken(seen);
+    co_return seen;
+}
+
+void Monitor::on_late(Lateness lateness) {
+    const Instant now = loop_.now().mono;
+    report_({.member = member_, .begun = now - lateness.after, .ended = now, .late = true});
+    const bool has_room = !delayed_ && (!admission_.has_room || (*admission_.has_room)());
+    if (lateness.followers == 0 || running_ >= most_overlapping_probes || !has_room) return;
+    if (!beside_) beside_ = std::make_unique<TaskGroup>(loop_);
+    beside_->spawn(probe_beside({lateness.after, lateness.followers - 1}));
+}
+
+Task<void> Monitor::probe_beside(Lateness lateness) {
+    Task<Observation> probing = probe(lateness.followers > 0 ? std::optional(lateness) : std::nullopt);
+    Observation seen = co_await probing;
+    if (next_look(cadence_, seen, *check_) && running_ == 0) alarm_.ring();
     report_(std::move(seen));
-    return due;
 }
 
 /// After a suspension the last result is outdated. The next look may come anywhere in an interval, because

@@ -1,11 +1,12 @@
 // Monitor: the rhythm of looking at one member. It knows when to look, not what the results mean.
 //
-// Intervals run start to start, shortened at random by up to a tenth so that members drift apart. A look
-// never overlaps itself. A look that comes an interval late is passed over as unknown. After a result that
-// policies want confirmed the next look comes a re-test after its end (L2).
+// Intervals run start to start, shortened at random by up to a tenth so that members drift apart. Probes
+// overlap only when one is late (L2b). A look that comes an interval late is passed over as unknown. After a
+// result that policies want confirmed the next look comes a re-test after its end (L2).
 #pragma once
 
 #include "policies/observation.hpp"
+#include "probes/async/group.hpp"
 #include "probes/async/slots.hpp"
 #include "probes/async/task.hpp"
 #include "probes/async/wait.hpp"
@@ -28,6 +29,8 @@ struct Admission {
     StartQueue* queue = nullptr;
     StartQueue::Priority priority = StartQueue::Priority::routine; ///< at least
     const Duration* stalled = nullptr;                             ///< as in ProbeTimeout
+    /// Whether the thread can afford a probe beside a late one. Null: it always can.
+    const std::function<bool()>* has_room = nullptr;
 };
 
 /// Belongs to its loop's thread; destroying it ends the look under way. Must not be destroyed by its own
@@ -45,11 +48,14 @@ class Monitor {
 
     /// Looks at once, or right after the look under way, unless that began at this very moment.
     void look_now(StartQueue::Priority priority = StartQueue::Priority::confirming);
+    void set_detection(Detection detection) { detection_ = detection; }
 
   private:
     Task<void> run(Duration first);
     Task<Instant> probe_once(); ///< returns when the next probe is due
-    Instant finish(Finding found, Instant queued);
+    Task<Observation> probe(std::optional<Lateness> lateness);
+    void on_late(Lateness lateness);
+    Task<void> probe_beside(Lateness lateness);
     Instant pass_over(Duration late);
     Instant next_start(const Observation& seen);
     double random_share(); ///< 0 to 1
@@ -63,11 +69,17 @@ class Monitor {
     Cadence cadence_;
     std::minstd_rand random_;
     bool looking_ = false;
+    bool requested_ = false; ///< the next probe
+    bool delayed_ = false;   ///< the latest probe
+    bool abandoned_ = false; ///< likewise, as in Finding
+    Detection detection_ = Detection::fixed;
+    std::uint8_t running_ = 0;
     Instant begun_{};
     StartQueue::Priority priority_; ///< of the next probe
     std::optional<StartQueue::Ticket> ticket_;
     Alarm alarm_;
-    Task<void> task_; ///< last: ends before what it uses
+    std::unique_ptr<TaskGroup> beside_; ///< the probes that have started beside a late one
+    Task<void> task_;                   ///< last: ends before what it uses
 };
 
 } // namespace fairway::probes

@@ -14,6 +14,10 @@ constexpr int longest_extension = 2;
 /// Returns how far the thread was behind, or zero if that casts no doubt on the timeout.
 Task<Duration> expire(Loop& loop, ProbeTimeout timeout) {
     const Duration stalled_before = timeout.stalled ? *timeout.stalled : Duration{};
+    if (timeout.on_late) {
+        co_await Sleep(loop, timeout.late);
+        if (loop.now().mono - timeout.late <= tolerated_lateness) timeout.on_late();
+    }
     Duration waited{};
     do {
         co_await Sleep(loop, timeout.deadline + waited);

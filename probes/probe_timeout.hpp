@@ -5,12 +5,17 @@
 #include "probes/async/task.hpp"
 #include "probes/checks/check.hpp"
 
+#include <functional>
+
 namespace fairway::probes {
 
 struct ProbeTimeout {
     Instant deadline;
     Duration length;                   ///< as configured
     const Duration* stalled = nullptr; ///< as UvLoop::stalled(); null: not measured
+    /// Called at `late` if the probe is still running. One timer serves both times in turn.
+    std::function<void()> on_late{};
+    Instant late{};
 };
 
 /// The finding of the probe, or after the timeout a failure for the reason that `silence` then has. The

@@ -23,6 +23,8 @@ class StartQueue {
     StartQueue(Loop& loop, std::function<Duration()> cpu_time, std::function<void(Duration)> waited)
         : loop_(loop), cpu_time_(std::move(cpu_time)), waited_(std::move(waited)) {}
 
+    bool empty() const;
+
     /// The place of one member. `co_await ticket.wait(priority)` before each probe, and `finished()` after.
     class Ticket {
       public:
@@ -62,7 +64,6 @@ class StartQueue {
     using Line = std::list<Ticket*>;
 
     Line& line(Priority p) { return lines_.at(static_cast<std::size_t>(p)); }
-    bool empty() const;
     bool spend(Duration estimated_cost);
     bool admit_at_once(const Ticket& ticket);
     void add(Ticket& ticket, Priority priority, std::coroutine_handle<> waiter);

@@ -210,6 +210,7 @@ class ProbeWorker::ProbeThread {
     Task<void> look_into(Finding& found, const Member& m, SocketAddress address, Instant deadline,
                          std::size_t& left, Completion<bool>::Setter done);
     Task<bool> hold(const Member& m, SocketAddress address);
+    void note_result(Member& m, Observation& seen);
     void report(Member& m, Observation seen);
     void report(NameObservation seen);
     void flush();
@@ -231,6 +232,10 @@ class ProbeWorker::ProbeThread {
     NameWatch names_;
     Newcomers newcomers_;
     StartQueue starts_{loop_, thread_cpu_time, [this](Duration wait) { loop_.add_lag(wait); }};
+    /// A probe beside a late one must not take the descriptor or the turn of a regular one.
+    const std::function<bool()> has_room_ = [this] {
+        return starts_.empty() && open_ + tools_.closing.size() + members_.size() < max_open_;
+    };
     std::unordered_map<std::size_t, Pace> paces_; // by target_hash()
     std::unordered_map<MemberId, Member> members_;
 };
@@ -243,6 +248,7 @@ void ProbeWorker::ProbeThread::assign(const std::vector<Assignment>& wanted) {
     for (const Assignment& a : wanted) {
         if (const auto known = members_.find(a.member); known != members_.end()) {
             known->second.spec.followed = a.spec.followed;
+            known->second.monitor->set_detection(a.spec.detection);
             continue; // an id stands for one identity: it keeps its rhythm
         }
         take(a);
@@ -273,11 +279,13 @@ void ProbeWorker::ProbeThread::take(const Assignment& a) {
         .slots = is_program ? &tools_.programs : nullptr,
         .queue = &starts_,
         .priority = a.spec.stateful ? StartQueue::Priority::stateful : StartQueue::Priority::routine,
-        .stalled = &loop_.stalled()};
+        .stalled = &loop_.stalled(),
+        .has_room = &has_room_};
     m.monitor = std::make_unique<Monitor>(
         loop_, a.member, a.spec.check, [this, &m](Reason& silence) { return look_at(m, silence); },
         [this, &m](Observation seen) { report(m, std::move(seen)); }, first_look(a.member, *a.spec.check),
         admission);
+    m.monitor->set_detection(a.spec.detection);
     if (!a.spec.check->watch) return;
     m.watch = std::make_unique<Watch>(
         loop_, a.spec.check->timing.interval, [this, &m](SocketAddress to) { return hold(m, to); },
@@ -377,12 +385,16 @@ Task<bool> ProbeWorker::ProbeThread::hold(const Member& m, SocketAddress address
     co_return true;
 }
 
-void ProbeWorker::ProbeThread::report(Member& m, Observation seen) {
+void ProbeWorker::ProbeThread::note_result(Member& m, Observation& seen) {
     if (seen.outcome == Outcome::fail) m.reconnect_at = {};
     else if (seen.begun >= m.reconnect_at) m.reconnect_at = next_reconnection(seen.member, *m.spec.check, seen.begun);
-    if (m.watch) m.watch->seen(seen.outcome, m.address);
+    if (m.watch && !seen.overtaken) m.watch->seen(seen.outcome, m.address);
     if (!newcomers_.empty()) newcomers_.seen(seen.member);
     seen.addresses = m.addresses;
+}
+
+void ProbeWorker::ProbeThread::report(Member& m, Observation seen) {
+    if (!seen.late) note_result(m, seen);
     if (batch_.empty()) flush_ = loop_.at(std::max(loop_.now().mono, flushed_ + batch_spacing), [this] { flush(); });
     batch_.push_back(std::move(seen));
 }

@@ -2,7 +2,6 @@
 
 #include "config/load/draft.hpp"
 #include "config/probe_spec.hpp"
-#include "config/stateless.hpp"
 
 #include <algorithm>
 #include <map>
@@ -92,18 +91,21 @@ void review_failure_rates(const Binding& b) {
     std::set<CheckIndex> reported;
     for (std::size_t i = 0; i < b.model.services.size(); ++i) {
         const Service& service = b.model.services[i];
-        if (!b.services[i].usable || is_stateless(service, b.model)) continue;
+        if (!b.services[i].usable) continue;
+        bool is_application = true;
         const auto review = [&](CheckIndex c, bool) {
             const Check& check = *b.model.checks[c];
-            if (!check.max_failure_rate || !reported.insert(c).second) return;
-            b.problems.warning(b.services[i].name,
-                               "`max_failure_rate` of the check `" + check.name + "` does not apply to " +
-                                   service.title() +
-                                   ", because the service or its group has a stateful tier or hooks. Nor "
-                                   "does it apply to other services at the same targets");
+            const bool applies = is_application && service.moves_freely && probes_network(check.kind);
+            if (applies || check.max_failure_rate.value_or(1) == 1 || !reported.insert(c).second) return;
+            b.problems.warning(
+                b.services[i].name,
+                "`max_failure_rate` of the check `" + check.name + "` has no effect on " + service.title() +
+                    ". It applies to an application that is probed over the network, unless a "
+                    "service of the group or of the same targets follows a primary or has hooks");
         };
-        for (const auto* tier : {&service.application, &service.stateful})
-            if (*tier) each_check(**tier, review);
+        if (service.application) each_check(*service.application, review);
+        is_application = false;
+        if (service.stateful) each_check(*service.stateful, review);
     }
 }
 

@@ -11,7 +11,7 @@ void review_internet_clients(const Binding& b);
 /// Warns of two datacenters that a `latency` service cannot tell apart by distance.
 void review_equal_coordinates(const Binding& b);
 
-/// Warns of a `max_failure_rate` that a service with a stateful tier or hooks makes ineffective.
+/// Warns of a `max_failure_rate` that has no effect.
 void review_failure_rates(const Binding& b);
 
 /// Warns of a name server in a pod that alone checks a load balancer of its own Kubernetes cluster.

@@ -349,12 +349,28 @@ void review_secondaries(std::size_t z, Binding& b) {
     }
 }
 
+/// Sets Service::moves_freely. A group is visited once, because it may have thousands of services.
+void note_free_services(Model& model) {
+    const auto has_runbook = [](const Service& s) { return s.follows_primary() || !s.hooks.empty(); };
+    std::vector<bool> bound_groups(model.groups.size());
+    for (const Service& s : model.services)
+        if (s.group && has_runbook(s)) bound_groups[*s.group] = true;
+    for (Service& s : model.services) {
+        bool is_probed = false;
+        if (s.application && !s.unchecked)
+            each_check(*s.application,
+                       [&](CheckIndex c, bool) { is_probed |= probes_network(model.checks[c]->kind); });
+        s.moves_freely = is_probed && !has_runbook(s) && !(s.group && bound_groups[*s.group]);
+    }
+}
+
 } // namespace
 
 void settle_services(Binding& b) {
     settle_standbys(b);
     for (std::size_t i = 0; i < b.services.size(); ++i) note_unlinked_servers(b.model.services[i], b.services[i], b);
     review_unsafe_services(b);
+    note_free_services(b.model);
 }
 
 void review_services(Binding& b) {

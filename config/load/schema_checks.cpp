@@ -44,11 +44,14 @@ constexpr Key checks_keys[] = {
         "The number of consecutive successful probes after which a target is healthy. `hold_down` applies "
         "as well."}
         .within(1, 100),
-    Key{"checks.*.max_failure_rate", share, "",
-        "A target is unhealthy when this percentage of its last 30 probes has failed, while another target "
-        "or datacenter works well. It is healthy again at half the percentage. The key does not apply to a "
-        "service or group with a stateful tier or hooks."}
-        .within(0.1, 0.9),
+    Key{"checks.*.max_failure_rate", share, "20%",
+        "A target is unhealthy when this percentage of its last 30 probes has failed, and another target or "
+        "datacenter fails far less. It is healthy again at half the percentage. `100%` turns this off. The "
+        "key "
+        "applies to applications that are probed over the network, except in a service or group with "
+        "`follow: "
+        "primary` or hooks."}
+        .within(0.1, 1),
     {"checks.*.watch", boolean, "false",
      "Whether an idle connection to the target is kept open. When it closes, the target is probed "
      "immediately."},

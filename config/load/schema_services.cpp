@@ -77,7 +77,10 @@ constexpr Key services_keys[] = {
         "The weight of the datacenter of this name. 0 takes it out of rotation."}
         .within(0, 1000000),
     {"services.*.ttl", mapping, "10s",
-     "How long resolvers may cache an answer. A single duration sets both `min` and `max`."},
+     "How long resolvers may cache an answer. A single duration sets both `min` and `max`. Without this key, "
+     "the TTL falls to 2 s while a target in the answer fails or is late, or another one recovers, except in "
+     "a service or group with "
+     "`follow: primary` or hooks."},
     Key{"services.*.ttl.min", seconds, "",
         "The TTL from the first failed probe until the service has been stable for the duration of `max`."}
         .within(0, week),
@@ -323,9 +326,14 @@ constexpr Key services_keys[] = {
      "time."},
     Key{"brake.max_share", share, "50%",
         "The maximum percentage of a service's datacenters that is taken out during `within`. One datacenter "
-        "may always be taken out."}
+        "may always be taken out. While more are out, one that works again is used before its delays end."}
         .within(0, 1),
-    Key{"brake.within", duration, "60s", "The time window to which `max_share` applies."}.within(0, 86400),
+    Key{"brake.within", duration, "60s",
+        "The time window in which failing datacenters beyond `max_share` stay in rotation. Without this key "
+        "it "
+        "is 0 s if the application is probed over the network, except in a service or group with `follow: "
+        "primary` or hooks."}
+        .within(0, 86400),
 
     {"groups", mapping, "", "Groups of services that fail over together."},
     {"groups.*", mapping, "",

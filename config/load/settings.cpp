@@ -106,7 +106,7 @@ void read_self_doubt(const Mapping& m, Binding& b) {
 
 void read_brake(const Mapping& m, Binding& b) {
     m.read("max_share", b.model.brake.max_share);
-    m.read("within", b.model.brake.within);
+    b.model.brake.is_set = m.read("within", b.model.brake.within);
 }
 
 void read_limits(const Mapping& m, WebLimits& out) {
@@ -132,6 +132,7 @@ WebSettings read_web(const Node& root, Diagnostics& problems) {
 }
 
 void read_ttl(const Node& n, std::string_view path, Ttl& out, Diagnostics& problems) {
+    out.is_set = true;
     if (n.is_scalar()) {
         Key key = *find_key(std::string(path) + ".min"); // its bounds hold for both
         key.path = path;
@@ -156,6 +157,7 @@ void read_timing(const Mapping& m, CheckTiming& out) {
     m.read("hold_down", out.hold_down);
     m.read("fall", out.fall);
     m.read("rise", out.rise);
+    out.has_tolerance |= m.has("fall") || m.has("timeout") || m.has("retest");
 }
 
 void read_settings(const Mapping& file, Binding& b) {

@@ -2,6 +2,7 @@
 #include "config/load/draft.hpp"
 #include "config/load/hooks.hpp"
 #include "config/load/standbys.hpp"
+#include "config/stateless.hpp"
 
 namespace fairway::load {
 namespace {
@@ -9,7 +10,9 @@ namespace {
 bool has_order(const Service& s) { return std::holds_alternative<ActivePassive>(s.policy); }
 
 /// A move leaves data behind, so an operator decides on it by default.
-bool has_data(const Service& s) { return s.stateful || s.hooks.contains(Hook::Step::promote); }
+bool has_data(const Service& s, const Model& model) {
+    return (s.stateful && !only_reads(s, model)) || s.hooks.contains(Hook::Step::promote);
+}
 
 void no_effect(const Mapping& m, std::string_view key, std::string_view why) {
     if (m.has(key))
@@ -28,9 +31,9 @@ void read_lost_share(const Mapping& m, Service& s) {
                            "`lost_share` cannot be spread: with a `stateful` tier one site is active");
 }
 
-void read_failover(const Mapping& service, Draft& d) {
+void read_failover(const Mapping& service, Draft& d, const Binding& b) {
     Service& s = d.service;
-    s.failover = has_data(s) ? Service::Failover::approval : Service::Failover::automatic;
+    s.failover = has_data(s, b.model) ? Service::Failover::approval : Service::Failover::automatic;
     s.guarded = has_order(s) && s.hooks.contains(Hook::Step::promote);
     d.notes.failover = service.has("failover") ? service.place_of("failover") : d.notes.name;
     const auto m = service.section("failover", "mode");
@@ -54,7 +57,7 @@ void read_failover(const Mapping& service, Draft& d) {
 
 void read_failback(const Mapping& service, Draft& d, Binding& b) {
     Service& s = d.service;
-    s.failback = has_data(s) ? Service::Failback::manual : Service::Failback::delayed;
+    s.failback = has_data(s, b.model) ? Service::Failback::manual : Service::Failback::delayed;
     d.notes.failback = service.has("failback") ? service.place_of("failback") : d.notes.name;
     const Node* n = service.get("failback");
     if (!n) return;
@@ -111,7 +114,7 @@ void read_no_primary(const Mapping& service, Draft& d) {
 
 void read_switching(const Mapping& service, Draft& d, Binding& b) {
     read_hooks(service, d, b);
-    read_failover(service, d);
+    read_failover(service, d, b);
     read_failback(service, d, b);
     read_on_all_down(service, d, b);
     read_no_primary(service, d);

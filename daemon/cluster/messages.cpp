@@ -40,7 +40,7 @@ template<class A> void transfer_evidence(A& a, Is<Ballot> auto& b) {
     bool is_everywhere = evidence.breadth == Breadth::everywhere;
     bool has_failure = evidence.failure != ProbeFailure{}; // an unknown reason leaves only the detail
     std::string reason(to_string(evidence.failure.reason));
-    a.flags(is_open, is_everywhere, evidence.overruled, has_failure);
+    a.flags(is_open, is_everywhere, evidence.overruled, has_failure, evidence.struggles);
     if (has_failure) a(reason, evidence.failure.detail);
     if constexpr (A::reads) {
         evidence.failure.reason = parse_reason(reason).value_or(Reason::ok);

@@ -21,6 +21,7 @@ class CandidateProbes {
     void assign_pending() {
         std::vector<probes::Assignment> all;
         for (const MemberId id : verification_.pending()) all.push_back({id, verification_.spec(id)});
+        for (probes::Assignment& a : all) a.spec.detection = Detection::fixed;
         worker_.assign(std::move(all));
         next_assignment_ = loop_.after(500ms, [this] { assign_pending(); });
     }

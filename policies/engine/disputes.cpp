@@ -85,7 +85,12 @@ VoteEvidence Engine::State::evidence_for(MemberSlot slot, const MemberHealth& he
                                          const Ballot& ballot) const {
     const Poll& poll = votes.polls[slot];
     const VoteEvidence& before = *poll.casts[votes.self()].evidence;
-    VoteEvidence next{.overruled = votes.kept.contains(ballot.member)};
+    // The errors of a target on which a promotion may rest do not prolong its outage.
+    const bool has_errors =
+        health.errors->persistent.is_watching() &&
+        (members[slot].spec.detection != Detection::fixed || health.works.verdict == Readiness::ready);
+    VoteEvidence next{.overruled = votes.kept.contains(ballot.member),
+                      .struggles = health.errors->struggles || has_errors};
     // The detail may differ in each probe, and is not worth a message.
     const bool is_news = health.last.outcome == Outcome::fail && health.last.reason != before.failure.reason;
     if (ballot.failing)

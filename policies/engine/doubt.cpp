@@ -60,14 +60,26 @@ void Engine::State::judge_silence(Effects& out, Now now) {
         return !m.health.silent_since || !m.health.works.at_the_brink(m.spec.check->timing);
     });
     if (about_to_fall.empty()) return;
-    auto all = witnesses(now);
+    std::optional<std::vector<Witness>> all;
     for (AboutToFall& b : about_to_fall) {
         MemberState& m = members[b.slot];
+        const CheckTiming& timing = m.spec.check->timing;
+        if (b.suspects_uplink && now.mono < b.postponed) continue;
+        const Instant in_turn = m.health.first_failed.value_or(*m.health.silent_since) + timing.time_to_fall();
+        b.postponed = m.health.is_below_bar(timing, now.mono) ? std::optional(in_turn) : std::nullopt;
+        if (b.postponed) continue;
+        if (!all) all = witnesses(now);
         bool settle = b.deadline && *b.deadline <= now.mono;
-        World world = judge(all, model->node.datacenter, *m.health.silent_since, settle);
+        World world = judge(*all, model->node.datacenter, *m.health.silent_since, settle);
         if (!settle && waits_for_others(b, world, out, now)) continue;
-        if (world.doubt && !votes.acts()) return enter_doubt(world, out, now);
+        if (world.doubt && !votes.acts()) {
+            b.suspects_uplink = m.spec.detection == Detection::overlapping && now.mono < in_turn;
+            if (!b.suspects_uplink) return enter_doubt(world, out, now);
+            b.postponed = in_turn;
+            continue;
+        }
         m.health.works.condemn(now.mono);
+        m.health.count.note_outage(timing.rise);
         if (votes) cast(b.slot, out, now); // it is told when it is agreed on
         else
             out.transitions.push_back(member_transition(m, Change::member_down, Severity::warning,
@@ -169,7 +181,7 @@ void Engine::State::leave_doubt(Effects& out, Now now) {
 Instant Engine::State::doubt_due() const {
     Instant due = Instant::max();
     for (const AboutToFall& b : about_to_fall)
-        if (b.deadline) due = std::min(due, *b.deadline);
+        if (const auto when = b.postponed ? b.postponed : b.deadline) due = std::min(due, *when);
     if (!doubt.active || !doubt.clear_since) return due;
     Duration interval =
         CheckTiming{}.interval; // the longest there is among the witnesses: each has been looked at once

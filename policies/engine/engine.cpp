@@ -129,7 +129,10 @@ Transition member_transition(const MemberState& m, Change change, Severity sever
                  .reason = std::move(reason),
                  .fault = m.health.first_failed,
                  .decided = now.mono};
-    if (change == Change::member_down && m.health.verdict() == Readiness::ready) return t; // a requirement
+    if (change == Change::member_down && m.health.verdict() == Readiness::ready) { // a requirement
+        if (is_primary_among_standbys(m)) t.severity = Severity::info;
+        return t;
+    }
     for (const std::string& f : *m.health.recent_failures)
         if (!f.empty()) t.evidence.push_back(f);
     return t;
@@ -249,6 +252,7 @@ Effects Engine::State::settle(Now now) {
     RecordSync(*this, out, now).review_claims();
     end_kept_verdicts(out, now); // A command may have begun a switch to their site.
     for (auto due = dues.begin(); due != dues.end() && due->first <= now.mono; ++due) mark(due->second);
+    review_counts(out, now);
     out.append(turns(now));
     if (find_heirs(out, now)) out.append(turns(now));
     if (end_kept_verdicts(out, now)) out.append(turns(now));
@@ -366,6 +370,12 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     if (seen.member >= slot_of.size() || slot_of[seen.member] < 0) return; // of a target no longer configured
     auto slot = static_cast<MemberSlot>(slot_of[seen.member]);
     MemberState& m = members[slot];
+    if (seen.late) return note_late_probe(m, now);
+    if (seen.overtaken) {
+        m.health.observe(seen, *m.spec.check, doubt.active, {});
+        if (apply_count(slot, out, now)) cast(slot, out, now);
+        return;
+    }
     if (const auto failure = cnames.failure(m.spec, seen)) return take(*failure, out, now);
     const auto has_fenced = [&](ServiceIndex s) { return is_stopped_by_fence(m, services[s], now); };
     if (seen.cause_open && (all_users_fail(m) || std::ranges::any_of(m.services, has_fenced))) {
@@ -389,8 +399,14 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     if (seen.about_us() && m.health.verdict() == Readiness::unready) facts.meet = !is_succeeded(m, now);
     if (is_silence(seen.reason) || seen.reason == Reason::starting) m.replication.edit().unsampled = seen.ended;
     if (seen.facts->stopping) m.replication.edit().stopping = seen.ended;
-    auto step = m.health.observe(seen, *m.spec.check, doubt.active, facts);
-    limit_failure_rate(slot, step, now);
+    facts.is_new_address = m.spec.borrowed && !m.health.proved && !m.health.address_proved;
+    const CheckTiming& timing = m.spec.check->timing;
+    const bool may_fall = seen.outcome == Outcome::fail && m.health.works.verdict == Readiness::ready &&
+                          m.health.works.fails + 1 >= timing.fall && m.spec.detection != Detection::fixed;
+    m.health.bar = may_fall ? failure_bar(m, background(slot, now), now.mono) : 0;
+    const auto step = m.health.observe(seen, *m.spec.check, doubt.active, facts);
+    // The monitor retests only until `fall`.
+    if (!m.health.held && m.health.is_below_bar(timing, now.mono)) out.look.push_back(m.id);
     if (step.judge && std::ranges::none_of(about_to_fall, [&](auto& b) { return b.slot == slot; }))
         about_to_fall.push_back({.slot = slot});
     const bool loaded = note_load(m, seen);
@@ -398,6 +414,7 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     if (step.changed) tell(m, seen, step, out, now);
     if (step.stored) out.members.push_back(record_of(m, now));
     if (m.health.expects_reports()) review_reports(m, seen, out, now);
+    apply_count(slot, out, now);
     if (votes) poll(slot, seen, out, now);
 }
 
@@ -406,9 +423,9 @@ void Engine::State::tell(const MemberState& m, const Observation& seen, const Me
                          Effects& out, Now now) {
     const bool alone = !m.health.shared; // else it is told when it is agreed on
     if (alone && step.moved(Moved::down)) {
-        const auto why = step.works == Moved::down
-                             ? "the check fails: " + m.health.recent_failures->back()
-                             : "the check does not meet its requirements: " + seen.facts->to_string();
+        const auto why = step.works != Moved::down ? "the check does not meet its requirements: " + seen.facts->to_string()
+                         : m.health.errors->struggles ? "the check " + errors_text(m)
+                                                      : "the check fails: " + m.health.recent_failures->back();
         out.transitions.push_back(member_transition(m, Change::member_down, Severity::warning, why, now));
     } else if (alone && step.moved(Moved::up)) {
         const std::string why = seen.about_us() ? std::string(returned_with_error) : "the check passes";

@@ -88,11 +88,13 @@ std::vector<MemberState> successors(std::vector<MemberState>& old, std::span<con
 
 /// An assignment for two specs that ProbeIdentities::same() has found equal.
 void take_settings(ProbeSpec& to, const ProbeSpec& from) {
-    const auto& [check, target, port, host, sni, datacenter, stateful, followed] = from;
+    const auto& [check, target, port, host, sni, datacenter, stateful, followed, detection, borrowed] = from;
     to.check = check;
     to.datacenter = datacenter;
     to.stateful = stateful;
     to.followed = followed;
+    to.detection = detection;
+    to.borrowed = borrowed;
 }
 
 /// Replaces a record whose verdict is no longer kept current, so that no later restart takes it for recent.

@@ -76,6 +76,7 @@ void Engine::State::take_ballot(MemberSlot slot, NodeIndex from, const Ballot& b
     // (L24).
     const bool unannounced =
         whole && b.vote == Vote::refused && c.vote != Vote::refused && !votes.hears(from);
+    if (c.evidence->struggles != b.evidence->struggles) mark(members[slot]);
     c.say(b);
     for (NodeIndex n = 0; unannounced && n < poll.casts.size(); ++n) {
         if (!votes.is_present(n) || poll.casts[n].vote != Vote::pass || poll.casts[n].failing) continue;

@@ -136,10 +136,10 @@ std::optional<LostService> takes_last(const ServiceState& s, const ServiceContex
         bool usable_before = false, usable_after = false, any_left = false, touches = false;
         for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
             if (&policy != &service.policy && !includes(policy, e)) continue;
-            const bool usable = usable_here(s.endpoints[e]);
+            const bool usable = usable_here(s.endpoints[e]) || s.endpoints[e].spares_primary;
             usable_before |= usable;
             usable_after |= !covered(e) && (usable || usable_if_needed(s, c, e));
-            (covered(e) ? touches : any_left) |= !s.endpoints[e].excluded;
+            (covered(e) ? touches : any_left) |= !s.endpoints[e].excluded || s.endpoints[e].spares_primary;
         }
         return touches && ((usable_before && !usable_after) || !any_left);
     };

@@ -151,7 +151,7 @@ std::vector<Alarm> Engine::all_alarms(Now now) const {
     st.report_aliases(r);
     st.report_weights(r, now);
     report_members(st.members, r.alarms, st.started, now, [&](ServiceIndex s) { return st.context(s, now); });
-    std::ranges::move(flaky_target_alarms(*st.model, st.members, st.services, now.mono),
+    std::ranges::move(flaky_target_alarms(*st.model, st.members, st.services, r.alarms, now.mono),
                       std::back_inserter(r.alarms));
     std::ranges::move(certificate_alarms(st.members, st.started, now), std::back_inserter(r.alarms));
     if (st.votes) {

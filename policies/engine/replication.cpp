@@ -114,6 +114,15 @@ bool is_ahead(const PrimaryTrack& track, const MemberState& m, const Facts& f) {
     return track.newest() > reached + m.spec.check->timing.timeout && track.is_below(*f.position);
 }
 
+bool serves_readers(const MemberState& m) {
+    return m.spec.check->requirements.role == Role::standby && !m.spec.followed;
+}
+
+/// A promotion keeps what the standby has received. Readers see only what it has applied.
+std::uint64_t position_for_lag(const MemberState& m, const Facts& f) {
+    return serves_readers(m) ? f.applied.value_or(*f.position) : *f.position;
+}
+
 void compare_with_primary(PrimaryTrack& track, bool is_upstream, MemberState& m, const Observation& seen) {
     const Facts& f = *seen.facts;
     Replication& r = m.replication.edit();
@@ -130,7 +139,7 @@ void compare_with_primary(PrimaryTrack& track, bool is_upstream, MemberState& m,
     const bool grew = r.read && m.position < f.position;
     if (same_epoch && track.note_received(*f.position) && grew) r.testimony = Testimony{*r.read, seen.ended};
     if (same_epoch && (grew || track.is_at(*f.position))) r.moved = seen.ended;
-    m.lag = track.behind(*f.position);
+    m.lag = track.behind(position_for_lag(m, f));
     if (m.lag) m.lag->basis = Lag::Basis::positions;
     if (f.applied) r.unapplied = track.behind(*f.applied);
 }
@@ -166,7 +175,7 @@ std::optional<Lag> hearsay(PrimaryTracks& tracks, const MemberState& m, const Ob
             upstream.relay(seen.ended - *f.told_ago, *f.told_position, f.epoch);
         track = &upstream;
     }
-    auto lag = track ? track->behind(*f.position) : std::nullopt;
+    auto lag = track ? track->behind(position_for_lag(m, f)) : std::nullopt;
     if (!lag && f.lag) lag = Lag{.time = *f.lag, .sampled = seen.ended};
     if (lag) lag->basis = Lag::Basis::hearsay;
     return lag;
@@ -258,7 +267,11 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
     const auto lag = std::max(m.lag ? std::optional(m.lag->time) : std::nullopt, f.lag);
     const bool role = !want.role || f.role == want.role, quorum = !want.quorum || f.quorum != false;
     // A standby whose replication stands falls behind by an unknown amount, which is within no limit (L1).
-    const bool stands = seen.reason == Reason::lag && f.role == Role::standby && !f.lag;
+    // For readers, the positions tell how much one misses that has only lost its primary.
+    const bool is_measured = serves_readers(m) && f.receives == false && m.lag &&
+                             m.lag->basis == Lag::Basis::positions &&
+                             m.health.keeps_up.verdict == Readiness::ready && m.health.keeps_up.fails == 0;
+    const bool stands = seen.reason == Reason::lag && f.role == Role::standby && !f.lag && !is_measured;
     // After a restart at most a lower bound is known, which does not show that a standby has caught up.
     const bool unmeasured = m.lag ? m.lag->at_least : f.role == Role::standby && f.receives == false;
     const bool still_behind = unmeasured && m.health.keeps_up.verdict == Readiness::unready;

@@ -150,12 +150,14 @@ MemberReport report_of(const MemberState& m, Instant started) {
                    .since = m.health.since() == Instant{} ? started : m.health.since()};
     r.stateful = m.spec.stateful;
     r.first_failed = m.health.first_failed.value_or(r.since);
+    if (is_primary_among_standbys(m)) r.requirements = Readiness::ready;
     if (r.requirements == Readiness::unready) r.unmet = unmet_requirement(m);
     r.failing_since = r.since;
     for (const Run* run : {&m.health.meets, &m.health.keeps_up})
         if (r.verdict != Readiness::unready && run->verdict == Readiness::unready)
             r.failing_since = std::max(r.failing_since, run->since);
-    r.recovers = m.health.ready() == Readiness::unready && m.health.recovers();
+    r.recovers = m.health.ready() == Readiness::unready && m.health.recovers() && !m.health.keeps_failing();
+    if (m.health.keeps_failing() && m.health.works.fails < check.timing.fall) r.errors = errors_text(m);
     if (m.health.last.begun != Instant{}) r.last = m.health.last;
     if (r.last && r.last->outcome == Outcome::unknown)
         r.verdict = Readiness::undecided; // never shown as up or down

@@ -137,11 +137,23 @@ class Alarms {
         if (a.harms_clients) a.severity = Severity::critical;
     }
 
+    void shared_errors(const SharedErrors& errors) {
+        const MemberState& m = *errors.worst;
+        const std::string text =
+            errors.go_on ? "all sites in rotation fail some of their requests. In " + m.spec.datacenter +
+                               ", the check " + m.spec.check->name + " of " + m.spec.target_text() + " " +
+                               errors_text(m)
+                         : "all sites in rotation have had errors, and are recovering. This alarm ends five "
+                           "minutes after the errors";
+        add(AlarmId::high_error_rate, text, errors.since);
+    }
+
     void answer() {
         if (const Override* f = s_.frozen ? freezing_override(c_) : nullptr) freeze(*f);
         if (s_.fault_of_ours) add(AlarmId::internal_fault, internal_fault_text(s_), s_.fault_of_ours->since);
         if (s_.outage.all_down) add(AlarmId::all_down, outage_text(s_, c_).prose, *s_.outage.all_down);
         else if (!s_.outage.all_excluded && s_.start.served()) strict_branches();
+        if (const auto errors = errors_everywhere(s_, c_)) shared_errors(*errors);
         if (const Opening* opening = s_.start.opening(); opening && opening->never_passed)
             add(AlarmId::checks_never_passed, never_passed_text(s_, c_), *opening->never_passed);
         if (s_.outage.all_excluded) add(AlarmId::all_excluded, all_excluded_text(), *s_.outage.all_excluded);

@@ -61,7 +61,7 @@ bool is_source_known(const AliasState& a, const Model& model, const std::string&
 StandingDecision::Site standing_site(const EndpointState& state, const Service& service, EndpointIndex e) {
     const Endpoint& endpoint = service.endpoints[e];
     StandingDecision::Site site{.drained = state.drained};
-    const bool in = !state.excluded;
+    const bool in = !state.excluded || state.spares_primary;
     if (endpoint.requested_weight || in != (endpoint.weight > 0 && includes(service.policy, e)))
         site.in_rotation = in;
     return site;

@@ -12,6 +12,7 @@
 #include "policies/service/database/database.hpp"
 #include "policies/service/runbook/heir.hpp"
 #include "policies/service/service.hpp"
+#include "policies/service/sites/background.hpp"
 
 #include <map>
 #include <set>
@@ -38,6 +39,9 @@ struct AboutToFall {
     MemberSlot slot;
     std::optional<Instant> deadline{};
     std::vector<MemberSlot> asked{}; ///< all of these are waited for
+    /// `fall` timeouts in turn end then. Neither a raised bar nor self-doubt is judged by time before.
+    std::optional<Instant> postponed{};
+    bool suspects_uplink = false; ///< That is why it is postponed.
 };
 
 /// Whose alias it is: a service, a datacenter, and the name, or the object of the cluster there.
@@ -226,6 +230,12 @@ struct Engine::State {
     bool is_succeeded(const MemberState& m, Now now) const;
     void note_promotion(ServiceIndex index, const std::string& datacenter, bool begun, Effects& out, Now now);
 
+    // ---- failures against the background (failure_counts.cpp)
+    Background background(MemberSlot slot, Now now) const;
+    void note_late_probe(MemberState& m, Now now);
+    bool apply_count(MemberSlot slot, Effects& out, Now now); ///< Returns whether its own verdict has changed.
+    void review_counts(Effects& out, Now now);
+
     // ---- positions and lag (replication.cpp)
     /// Measures lag, and returns whether the facts satisfy the check.
     MemberHealth::Facts judge_facts(MemberState& m, const Observation& seen, Now now);
@@ -381,7 +391,6 @@ struct Engine::State {
     CommandResult run(const Preflight& p, const std::string& who, Effects& out, Now now);
     CommandResult run(const RetryRejoin& r, const std::string& who, Effects& out, Now now);
     Switch drafted(ServiceIndex index, SwitchCause cause, EndpointIndex to, const std::string& who, Now now);
-    void limit_failure_rate(MemberSlot slot, MemberHealth::Step& step, Now now);
     void end_damping(ServiceIndex index, EndpointIndex e, Effects& out, Now now);
     CommandResult request_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to, Accepted accepted,
                                  const std::string& who, Effects& out, Now now);

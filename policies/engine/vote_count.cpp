@@ -53,7 +53,7 @@ NodeSet outdated_voters(const Assembly& votes, std::span<const Cast> casts) {
 /// The votes as they will be if the nodes whose probes pass again go on passing.
 std::vector<Cast> after_hold_down(std::vector<Cast> casts) {
     for (Cast& c : casts)
-        if (c.vote != Vote::none && !c.failing) c.vote = Vote::pass;
+        if (c.vote != Vote::none && !c.failing && !c.evidence->struggles) c.vote = Vote::pass;
     return casts;
 }
 

@@ -59,9 +59,8 @@ void add_errors_alarm(std::vector<Alarm>& alarms, const Assembly& votes, const M
     if (std::ranges::any_of(alarms, is_same)) return;
     const Dispute& dispute = m.health.dispute();
     std::string text = "the check " + m.spec.check->name + " of " + m.spec.target_text() + " in " +
-                       m.spec.datacenter + " has failed " + percent(m.health.recent.observed_share()) +
-                       " of its recent probes, and " + votes.names(dispute.against | dispute.passing) +
-                       " see the failures alike";
+                       m.spec.datacenter + " has failed " + count_text(m) + ", and " +
+                       votes.names(dispute.against | dispute.passing) + " see the failures alike";
     if (const std::string& error = m.health.recent_failures->back(); !error.empty())
         text += ". Error: " + error;
     alarms.push_back(make_alarm(AlarmId::flaky_target, text, dispute.since, "", m.spec.datacenter));

@@ -36,6 +36,13 @@ unsigned rank_of(const Service& service, EndpointIndex e) {
     return p ? static_cast<unsigned>(std::ranges::find(p->order, e) - p->order.begin()) : 0;
 }
 
+/// Otherwise a short break of this node's uplink would look like the silence of the other sites.
+bool can_tell_own_fault(const Model& model) {
+    std::set<std::string_view> locations;
+    for (const auto& node : model.cluster.nodes) locations.insert(node.datacenter);
+    return !model.self_doubt.references.empty() || locations.size() >= 3;
+}
+
 class Binder {
   public:
     explicit Binder(const Model& model) : model_(model) {}
@@ -43,8 +50,10 @@ class Binder {
     Binding run(const std::set<RetiredAddress>& retired) && {
         for (const Service& s : model_.services) bind(s);
         for (const SocketAddress& r : model_.self_doubt.references)
-            result_.references.push_back(
-                slot({.check = reference_check(r.port == 0), .target = r.ip, .port = r.port}));
+            result_.references.push_back(slot({.check = reference_check(r.port == 0),
+                                               .target = r.ip,
+                                               .port = r.port,
+                                               .detection = Detection::compared}));
         for (const RetiredAddress& r : retired) result_.retired[r].application = bind(r);
         number_databases();
         rank_members();
@@ -71,8 +80,12 @@ class Binder {
         for (CheckIndex c : checks_of(expression)) {
             BoundCheck b{.check = c, .per_address = application && !e.targets.contains(c)};
             b.should_pass = should_pass(expression, c);
+            b.for_readers = b.should_pass && model_.checks[c]->requirements.role == Role::standby &&
+                            !s.follows_primary() && s.hooks.empty();
             for (ProbeSpec& p : probe_specs(model_, s, e, c)) {
                 p.stateful = !application;
+                p.borrowed = b.per_address && e.borrows();
+                if (application && b.should_pass) p.detection = detection_of(s, *p.check);
                 b.members.push_back(slot(std::move(p)));
             }
             bound.push_back(std::move(b));
@@ -110,8 +123,16 @@ class Binder {
         if (of_site && !e.targets.contains(c))
             aimed.targets[c] = {{model_.datacenters[e.datacenter].name, std::nullopt}};
         std::vector<MemberSlot> members;
-        for (ProbeSpec& p : probe_specs(model_, s, aimed, c)) members.push_back(slot(std::move(p)));
+        for (ProbeSpec& p : probe_specs(model_, s, aimed, c)) {
+            p.detection = detection_of(s, *p.check);
+            members.push_back(slot(std::move(p)));
+        }
         return members;
+    }
+
+    Detection detection_of(const Service& s, const Check& check) const {
+        if (!s.moves_freely || !probes_network(check.kind)) return Detection::fixed;
+        return can_tell_own_fault_ && !check.timing.has_tolerance ? Detection::overlapping : Detection::compared;
     }
 
     void number_databases() {
@@ -144,12 +165,19 @@ class Binder {
     MemberSlot slot(ProbeSpec spec) {
         auto [it, fresh] =
             slots_.try_emplace(identities_.of(spec), static_cast<MemberSlot>(result_.probes.size()));
-        if (fresh) result_.probes.push_back(std::move(spec));
-        else result_.probes[it->second].followed |= spec.followed;
+        if (fresh) {
+            result_.probes.push_back(std::move(spec));
+            return it->second;
+        }
+        ProbeSpec& shared = result_.probes[it->second];
+        shared.followed |= spec.followed;
+        shared.borrowed &= spec.borrowed;
+        shared.detection = std::min(shared.detection, spec.detection);
         return it->second;
     }
 
     const Model& model_;
+    const bool can_tell_own_fault_ = can_tell_own_fault(model_);
     Binding result_;
     ProbeIdentities identities_;
     std::unordered_map<std::string, MemberSlot> slots_;

@@ -23,6 +23,7 @@ struct BoundCheck {
     std::vector<MemberSlot> members;
     bool should_pass = true;       ///< false: it stands only under `not`, or is not required
     bool fails_if_missing = false; ///< Nothing else would show the loss of the endpoint (L3a).
+    bool for_readers = false;      ///< It asks for a standby, and accepts the primary in place of one (L7).
 };
 
 struct BoundEndpoint {

@@ -160,8 +160,13 @@ bool in_motion(const Run& run, const CheckTiming& timing) {
 MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& check, bool doubt,
                                          Facts facts) {
     Step step;
+    if (seen.overtaken) {
+        if (seen.outcome != Outcome::unknown && !doubt) count_overtaken(seen);
+        return step;
+    }
     bool first = last.begun == Instant{};
-    step.changed = first || std::exchange(awaited, false) || last.outcome != seen.outcome ||
+    const bool was_late = std::exchange(late, false);
+    step.changed = first || std::exchange(awaited, false) || was_late || last.outcome != seen.outcome ||
                    last.facts->role != seen.facts->role;
     last = seen;
     if (proves_response(seen, check)) responses.note(seen.ended, check);
@@ -206,11 +211,9 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
     if (good) first_failed.reset();
     else if (!first_failed) first_failed = seen.begun;
 
-    recent.add(seen.outcome == Outcome::fail, seen.begun, check.timing.interval);
     if (seen.outcome == Outcome::fail) fall(seen, check.timing, step);
     else rise(seen, check, facts, step);
-    if (works.verdict == Readiness::ready) failure_rate.add(seen.outcome == Outcome::fail, seen.ended);
-    else failure_rate = {};
+    review_errors(check, seen.ended, step);
     step.row = (works.fails > 0) != failed_before;
     step.changed |= step.row || step.ranked || step.moved(Moved::up) || step.moved(Moved::down);
     for (const Run* run : {&works, &meets, &keeps_up}) step.changed |= in_motion(*run, check.timing);
@@ -271,14 +274,36 @@ void MemberHealth::review_excuse(const Observation& seen, const CheckTiming& tim
     }
 }
 
-void MemberHealth::fall(const Observation& seen, const CheckTiming& timing, Step& step) {
-    bool silent = is_silence(seen.reason);
-    if (silent && !silent_since) silent_since = seen.begun;
+/// It moves no verdict, but `rise` and the hold-down begin again.
+void MemberHealth::count_overtaken(const Observation& seen) {
+    count.add(seen.outcome == Outcome::fail);
+    if (seen.outcome != Outcome::fail) return;
+    note_error(seen);
+    if (works.verdict == Readiness::unready) works.passes = 0;
+    note_relapse();
+}
+
+void MemberHealth::note_relapse() {
+    if (verdict() == Readiness::unready && count.value() >= Errors::relapse) errors.edit().relapsed = true;
+}
+
+void MemberHealth::note_error(const Observation& seen) {
+    timed_out = is_silence(seen.reason);
     if (works.fails == 0) recent_failures = {};
     auto& failures = recent_failures.edit();
     std::rotate(failures.begin(), failures.begin() + 1, failures.end());
     failures.back() = reason_with_id(seen.reason, seen.detail);
-    step.works = works.fail(timing, seen.ended, !silent);
+}
+
+void MemberHealth::fall(const Observation& seen, const CheckTiming& timing, Step& step) {
+    bool silent = is_silence(seen.reason);
+    if (silent && !silent_since) silent_since = seen.begun;
+    note_error(seen);
+    works.fail(timing, seen.ended, false);
+    if (!silent && works.at_the_brink(timing) && !is_below_bar(timing, seen.ended))
+        step.works = works.condemn(seen.ended);
+    count.note_failure();
+    if (works.verdict == Readiness::unready && works.fails >= timing.fall) count.note_outage(timing.rise);
     step.judge = silent && works.at_the_brink(timing);
 }
 
@@ -286,12 +311,15 @@ void MemberHealth::rise(const Observation& seen, const Check& check, Facts facts
     silent_since.reset();
     last_pass = seen.ended;
     proved = true;
+    if (count.note_pass()) note_relapse();
     const bool was_down = works.verdict == Readiness::unready;
     CheckTiming timing = check.timing;
-    if (rate_limit->exceeded && recent.failed_share() > check.max_failure_rate.value_or(1) / 2)
-        timing.hold_down = Duration::max();
+    if (errors->struggles && 2 * count.value() > failure_limit(check)) timing.hold_down = Duration::max();
+    if (facts.is_new_address) {
+        timing.rise = 1;
+        timing.hold_down = {};
+    }
     if (!was_down || !leaves_quorum_open(seen, check)) step.works = works.pass(timing, seen.ended);
-    if (rate_limit->exceeded && works.verdict == Readiness::ready) rate_limit.edit().exceeded = false;
     step.meets = take(meets, facts.meet, regaining(check), seen.ended);
     step.keeps_up = take(keeps_up, facts.keep_up, check.timing, seen.ended);
     // A requirement that no probe has met since the outage is lost, also if `rise` is less than `fall`.
@@ -303,6 +331,32 @@ void MemberHealth::rise(const Observation& seen, const Check& check, Facts facts
     if (is_outdated(keeps_up)) step.keeps_up = keeps_up.condemn(seen.ended);
     step.ranked = take(whole, seen.outcome == Outcome::pass, check.timing, seen.ended) != Moved::no;
     step.ranked |= std::exchange(weight, seen.facts->weight) != seen.facts->weight;
+}
+
+void MemberHealth::review_errors(const Check& check, Instant now, Step& step) {
+    const bool is_healthy = works.verdict == Readiness::ready, at_limit = count.value() >= failure_limit(check);
+    if (!at_limit && !errors.is_allocated()) return;
+    Errors& e = errors.edit();
+    const auto before = e.persistent.since();
+    if (is_healthy || at_limit) e.persistent.note(at_limit, now); // A short outage does not end them.
+    else e.persistent = {};
+    step.changed |= e.persistent.since() != before;
+    e.relapsed &= verdict() == Readiness::unready && !(is_healthy && e.struggles);
+    e.struggles &= !is_healthy;
+    if (!e.struggles && !e.relapsed && !e.persistent.is_watching() && now >= e.rests_until) errors = {};
+}
+
+Moved MemberHealth::begin_struggle(Instant now) {
+    errors.edit().struggles = true;
+    if (works.verdict == Readiness::ready) works.passes = 0;
+    return works.condemn(now);
+}
+
+Moved MemberHealth::return_at_once(Instant now) {
+    errors.edit().struggles = errors.edit().relapsed = false;
+    works.verdict = Readiness::ready;
+    works.since = now;
+    return Moved::up;
 }
 
 const Dispute& MemberHealth::dispute() const {
@@ -322,12 +376,12 @@ bool MemberHealth::recovers() const {
         if (agreed == Readiness::undecided && own.verdict != Readiness::unready) return true;
         return own.passes > 0 && (agreed == Readiness::undecided || own.verdict != Readiness::ready);
     };
-    return (verdict() == Readiness::ready || (shared ? shared->recovers : passed())) && holds(met(), meets) &&
-           holds(kept_up(), keeps_up);
+    const bool passes_again = shared ? shared->recovers : passed() && !errors->struggles;
+    return (verdict() == Readiness::ready || passes_again) && holds(met(), meets) && holds(kept_up(), keeps_up);
 }
 
 bool MemberHealth::is_working() const {
-    const bool stumbles = works.verdict == Readiness::unready && works.risen && works.fails > 0;
+    const bool stumbles = works.verdict == Readiness::unready && works.risen && works.fails > 0 && !errors->struggles;
     return recovers() || (stumbles && requirements() == Readiness::ready);
 }
 

@@ -5,8 +5,7 @@
 // the first pass (L20).
 #pragma once
 
-#include "policies/health/failure_rate.hpp"
-#include "policies/health/recent_probes.hpp"
+#include "policies/health/failure_count.hpp"
 #include "policies/health/responses.hpp"
 #include "policies/observation.hpp"
 #include "policies/verdict.hpp"
@@ -104,10 +103,14 @@ struct StandingError {
     bool restored = false;        ///< they have made it healthy, which says nothing about its role
 };
 
-/// What `max_failure_rate` has done to a target (L2a).
-struct RateLimit {
-    bool exceeded = false; ///< The target is unhealthy because of it.
+/// What follows from the failure count of a target (L2a).
+struct Errors {
+    static constexpr unsigned relapse = 2; ///< One lost probe during the hold-down says little.
+
+    bool struggles = false; ///< The target is unhealthy, and its passes are no recovery.
+    bool relapsed = false;  ///< Its count has reached `relapse` during its hold-down.
     Instant rests_until{};
+    PersistentErrors persistent{};
 };
 
 /// The results of a `push` or `prometheus` check whose absence is a failure for some service (L3a).
@@ -145,9 +148,11 @@ struct MemberHealth {
     bool excused = false;
     Sparse<std::array<std::string, 3>> recent_failures; ///< newest last, for evidence
     std::optional<Shared> shared;                       ///< unset: this node is alone
-    FailureRate failure_rate;                           ///< since `works` came up
-    RecentProbes recent;
-    Sparse<RateLimit> rate_limit;
+    FailureCount count;
+    unsigned bar = 0;  ///< So many failures in a row make it unhealthy, if that is more than `fall` (L2a).
+    bool late = false; ///< Its probe has taken longer than usual, and has no result yet (L2b).
+    bool timed_out = false; ///< Its latest failure was silence.
+    Sparse<Errors> errors;
     Sparse<StandingError> standing_error;
     Sparse<ReportTrack> reports; ///< allocated exactly if expects_reports()
     Responses responses;         ///< to this node or to another one
@@ -183,6 +188,7 @@ struct MemberHealth {
     /// What the facts of a passing result come to. A role gained needs no more than a re-test (L1).
     struct Facts {
         bool meet = true, keep_up = true;
+        bool is_new_address = false; ///< It has never served, so its failures so far were no outage (L6).
     };
 
     /// Takes one result. `doubt`: silence is held, it moves no counter. `facts` is looked at for a pass.
@@ -198,6 +204,15 @@ struct MemberHealth {
     bool recovers() const;
     /// As recovers(), but once it has passed `rise` probes, fewer than `fall` failures are tolerated.
     bool is_working() const;
+
+    bool keeps_failing() const { return verdict() == Readiness::unready && errors->struggles; }
+    /// Its row of failures has not reached the bar, and has not lasted as long as `fall` timeouts.
+    bool is_below_bar(const CheckTiming& timing, Instant now) const {
+        return works.verdict == Readiness::ready && works.fails < bar && first_failed &&
+               now < *first_failed + timing.time_to_fall();
+    }
+    Moved begin_struggle(Instant now);
+    Moved return_at_once(Instant now);
 
     /// Down by evidence about the target itself, which ends its claim to be the primary (L13).
     bool proved_down() const {
@@ -224,6 +239,10 @@ struct MemberHealth {
     void hear_of_us(const Observation& seen, Step& step);
     void review_standing_error(const Observation& seen, const CheckTiming& timing, Facts facts, Step& step);
     void review_excuse(const Observation& seen, const CheckTiming& timing);
+    void review_errors(const Check& check, Instant now, Step& step);
+    void count_overtaken(const Observation& seen);
+    void note_relapse();
+    void note_error(const Observation& seen);
     void fall(const Observation& seen, const CheckTiming& timing, Step& step);
     void rise(const Observation& seen, const Check& check, Facts facts, Step& step);
 };

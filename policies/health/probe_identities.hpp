@@ -14,7 +14,8 @@ class ProbeIdentities {
   public:
     /// Two results of one object are equal if and only if the identities of their probes are.
     std::string of(const ProbeSpec& spec) {
-        const auto& [check, target, port, host, sni, datacenter, stateful, followed] = spec;
+        const auto& [check, target, port, host, sni, datacenter, stateful, followed, detection, borrowed] =
+            spec;
         const std::string address = spec.target_text();
         std::string text;
         text.reserve(16 + address.size() + host.size() + sni.size());

@@ -71,13 +71,26 @@ Readiness verdict_of(const MemberState& m, Measure measure) {
     return measure == Measure::risen && risen ? Readiness::ready : h.ready();
 }
 
+bool has_no_delay(Measure measure) {
+    return measure == Measure::passing || measure == Measure::recovering || measure == Measure::working ||
+           measure == Measure::reached;
+}
+
+/// A primary that serves readers only has to work.
+Readiness verdict_of_primary(const MemberState& m, Measure measure) {
+    const MemberHealth& h = m.health;
+    if (measure == Measure::standbys) return Readiness::unready;
+    const bool is_back = has_no_delay(measure) ? h.passed() : measure == Measure::risen && h.works.risen;
+    return is_back && !is_outvoted(h) ? Readiness::ready : h.verdict();
+}
+
 /// The return of missing reports is measured like any other recovery (L3a).
 Readiness verdict_for(const BoundCheck& b, const MemberState& m, Measure measure) {
+    if (is_readers_primary(b, m) && !m.health.reports_missing()) return verdict_of_primary(m, measure);
     if (!b.fails_if_missing || !m.health.reports_missing()) return verdict_of(m, measure);
     const Run& absence = m.health.reports->absence;
-    const bool has_no_delay = measure == Measure::passing || measure == Measure::recovering ||
-                              measure == Measure::working || measure == Measure::reached;
-    const bool is_back = has_no_delay ? absence.passes > 0 : measure == Measure::risen && absence.risen;
+    const bool is_back =
+        has_no_delay(measure) ? absence.passes > 0 : measure == Measure::risen && absence.risen;
     return is_back ? verdict_of(m, measure) : Readiness::unready;
 }
 
@@ -105,10 +118,11 @@ Readiness tier(const Expression& e, const std::vector<BoundCheck>& bound,
     return evaluate(e, std::cref(verdict)); // A copy would be allocated.
 }
 
-/// A target at address `i` asks for no traffic.
+/// A target at address `i` asks for no traffic, or is the primary behind a name for readers.
 bool drained(const BoundEndpoint& bound, std::span<const MemberState> members, std::size_t i) {
     return std::ranges::any_of(bound.application, [&](const BoundCheck& b) {
-        return b.per_address && i < b.members.size() && members[b.members[i]].health.weight == 0.0;
+        if (!b.per_address || i >= b.members.size()) return false;
+        return members[b.members[i]].health.weight == 0.0 || is_readers_primary(b, members[b.members[i]]);
     });
 }
 
@@ -140,6 +154,13 @@ void keep_unchecked_v6(Assessment& a, const Service& s, const Endpoint& e, const
     }
 }
 
+bool has_ever_passed(const BoundEndpoint& bound, std::span<const MemberState> members, std::size_t i) {
+    return std::ranges::any_of(bound.application, [&](const BoundCheck& b) {
+        if (!b.per_address || !b.should_pass || i >= b.members.size()) return false;
+        return members[b.members[i]].health.proved || members[b.members[i]].health.address_proved;
+    });
+}
+
 void judge_addresses(Assessment& a, const Service& s, const Endpoint& e, const BoundEndpoint& bound,
                      std::span<const MemberState> members, Measure measure) {
     if (e.checked() == 0 &&
@@ -150,11 +171,17 @@ void judge_addresses(Assessment& a, const Service& s, const Endpoint& e, const B
     Count v4, v6;
     const auto of_all = [&](const IpAddress& address) { return !e.networks_of(address); };
     const bool decisive = std::ranges::any_of(std::span(e.addresses).first(e.checked()), of_all);
+    // An address that a name has come by counts for nothing until it has passed, unless none has.
+    bool proved_v4 = false, proved_v6 = false;
+    for (std::size_t i = 0; e.borrows() && i < e.checked(); ++i)
+        (e.addresses[i].family == Family::v4 ? proved_v4 : proved_v6) |= has_ever_passed(bound, members, i);
     for (std::size_t i = 0; i < e.checked(); ++i) { // the others are answered as long as these are
         Readiness r = tier(*s.application, bound.application, members, i, measure);
         a.healthy[i] = r == Readiness::ready;
+        const bool is_v4 = e.addresses[i].family == Family::v4;
+        if ((is_v4 ? proved_v4 : proved_v6) && !a.healthy[i] && !has_ever_passed(bound, members, i)) continue;
         // Whom an address of some networks fails gets the others, so it takes no site out.
-        if (!decisive || of_all(e.addresses[i])) (e.addresses[i].family == Family::v4 ? v4 : v6).add(r);
+        if (!decisive || of_all(e.addresses[i])) (is_v4 ? v4 : v6).add(r);
     }
     if (e.borrows()) { // what its name has come by takes nothing out before it has a verdict
         v4.forget_undecided();
@@ -246,7 +273,8 @@ const MemberState* culprit(std::span<const BoundCheck> tier, std::span<const Mem
         for (MemberSlot slot : b.members) {
             const MemberState& m = members[slot];
             if (b.fails_if_missing && m.health.reports_missing()) return &m;
-            if (m.health.ready() == Readiness::ready || !b.should_pass) continue;
+            const Readiness verdict = is_readers_primary(b, m) ? m.health.verdict() : m.health.ready();
+            if (verdict == Readiness::ready || !b.should_pass) continue;
             if (!worst ||
                 (worst->health.ready() == Readiness::undecided && m.health.ready() == Readiness::unready))
                 worst = &m;
@@ -261,6 +289,16 @@ const MemberState* culprit(const BoundEndpoint& bound, std::span<const MemberSta
     const bool worse =
         application->health.ready() == Readiness::undecided && stateful->health.ready() == Readiness::unready;
     return worse ? stateful : application;
+}
+
+std::string count_text(const MemberState& m) {
+    return std::to_string(m.health.count.value()) + " of its last " + std::to_string(FailureCount::window) +
+           " probes";
+}
+
+std::string errors_text(const MemberState& m) {
+    const std::string& error = m.health.recent_failures->back();
+    return "has failed " + count_text(m) + (error.empty() ? "" : ": " + error);
 }
 
 bool looked_at(const MemberState& m) {

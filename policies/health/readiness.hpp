@@ -60,6 +60,19 @@ struct MemberState {
     Sparse<StoreTrack> store{};
 };
 
+/// "7 of its last 30 probes"
+std::string count_text(const MemberState& m);
+/// "has failed 7 of its last 30 probes: unexpected status (wrong_status) HTTP 503"
+std::string errors_text(const MemberState& m);
+/// The check asks for a standby and has found the primary, which is no fault.
+inline bool is_primary_among_standbys(const MemberState& m) {
+    return m.spec.check->requirements.role == Role::standby && m.health.claim.known == Role::primary;
+}
+/// The check asks for a standby, and accepts this primary in place of one.
+inline bool is_readers_primary(const BoundCheck& b, const MemberState& m) {
+    return b.for_readers && m.health.claim.known == Role::primary;
+}
+
 /// False if somebody else reports on it. Such reports, present or missing, say nothing about whether a site
 /// answers (L1a).
 bool looked_at(const MemberState& m);
@@ -92,6 +105,7 @@ enum class Measure : std::uint8_t {
     working,    ///< no delay applies: see MemberHealth::is_working(). Undecided until its first probe
     reached,    ///< as `working`, and it is enough that the target passes for one node (L22a)
     cold,       ///< as `verdict`, and a stateful check without `max_lag` counts as satisfied (L16a)
+    standbys,   ///< as `verdict`, and no primary counts in place of a standby (L7)
 };
 
 Assessment assess(const Service& s, const Endpoint& e, const BoundEndpoint& bound,

@@ -7,11 +7,7 @@
 
 namespace fairway::policies {
 
-bool is_told(const Check& check) {
-    return std::holds_alternative<PushCheck>(check.kind) ||
-           std::holds_alternative<PrometheusCheck>(check.kind) ||
-           std::holds_alternative<ExecCheck>(check.kind);
-}
+bool is_told(const Check& check) { return !probes_network(check.kind); }
 
 void Cast::say(const Ballot& b) {
     if (b.row != row) {
@@ -213,6 +209,7 @@ Vote vote_of(const MemberHealth& h, Vote before, bool witnessed) {
     // A node without a vote does not begin to vote for a target that has just failed.
     if (h.works.verdict == Readiness::ready)
         return before == Vote::none && last.outcome == Outcome::fail ? Vote::none : Vote::pass;
+    if (h.errors->struggles && h.count.is_working()) return h.timed_out ? Vote::silent : Vote::refused;
     // It passes again, and not for long enough yet: a failure that was no vote does not become one by its
     // end.
     if (last.outcome != Outcome::fail) return before == Vote::pass ? Vote::refused : before;

@@ -219,6 +219,7 @@ std::string Grouping::state_of(const MemberReport& m, const std::string& since) 
         return " has been failing since " + since + ": " + m.unmet + ".";
     if (m.fenced && m.stateful && !m.recovers)
         return " has been failing since Fairway fenced it at " + since + ".";
+    if (!m.errors.empty()) return " has been unhealthy since " + since + ". It " + m.errors + ".";
     if (has_disputed_failure(m))
         return " has been unhealthy since " + since + ". It " + dispute_in_words(m) + ".";
     if (!m.last) return " has been unhealthy since " + since + ".";

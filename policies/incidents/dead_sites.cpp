@@ -117,7 +117,7 @@ std::map<std::string, DeadSite, std::less<>> find_dead_sites(const Report& r) {
             continue;
         SiteTargets& site = sites[m.datacenter];
         site.refuses |= is_gone(m) && m.last->answered();
-        if (m.fenced && m.stateful) site.steady = true;
+        if ((m.fenced && m.stateful) || !m.errors.empty()) site.steady = true;
         else if (is_gone(m)) site.gone.push_back(m.since);
         else if (m.verdict == Readiness::unready && m.last->outcome == Outcome::pass &&
                  !has_disputed_failure(m) && !was_bridged(m, eligible))

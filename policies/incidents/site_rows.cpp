@@ -19,6 +19,7 @@ constexpr std::size_t most_rows = 10, most_checks = 8, most_targets = 2, most_ov
 
 std::string failure_in_words(const MemberReport& m) {
     if (has_disputed_failure(m)) return dispute_in_words(m);
+    if (!m.errors.empty()) return "keeps failing";
     if (m.recovers || (m.verdict == Readiness::unready && m.last && m.last->outcome == Outcome::pass))
         return "recovering";
     if (m.fenced && m.stateful) return "stopped by the fence";

@@ -51,10 +51,14 @@ std::span<const AlarmKind> alarm_kinds() {
      " It is critical if a freeze keeps the address in the answers.",
      "Fix the server that the alarm names, or drain its address."},
     {A::flaky_target, "flaky_target", warning, {},
-     "A target has failed a third of its probes for 5 minutes, but never `fall` in a row, and stays in rotation."
+     "A target has been at its `max_failure_rate` for 30 s, and stays in rotation. The alarm ends after 5 minutes below it."
      " Or it fails now and then for all nodes, and only some find it unhealthy. It pages"
      " after 10 minutes, but not during a drain or maintenance.",
      "Fix the target that the alarm names, or the network to it."},
+    {A::high_error_rate, "high_error_rate", critical, outage | standalone | figures,
+     "All targets in rotation have been at their `max_failure_rate` for 30 s, for all connected name servers. No move would"
+     " help. The alarm ends after 5 minutes below it.",
+     "Find what the datacenters have in common, such as a release, a dependency or the load."},
     {A::target_certificate, "target_certificate", warning, {},
      "The certificate of an application's target expires within `tls.expiry_warning`. It pages in the last 7 days.",
      "Renew the certificate. Once it has expired, the check fails."},

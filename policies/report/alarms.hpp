@@ -16,7 +16,7 @@ namespace fairway::policies {
 enum class AlarmId : std::uint8_t {
     // Services
     all_down, all_excluded, strict_branch_down, checks_never_passed, endpoint_unfit, braked, suppressed, catching_up, lost_ipv6, dead_address, flaky_target,
-    target_certificate, alias, cname, kubernetes,
+    high_error_rate, target_certificate, alias, cname, kubernetes,
     redundancy_lost, objectives, group_held, awaiting_failback, overloaded, shedding, load_unknown, internal_fault,
     // Databases and failover
     no_primary, two_primaries, stale_claim, another_history, database_unreadable, unreadable, incomplete_check, partial_failure,

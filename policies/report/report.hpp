@@ -49,6 +49,7 @@ struct MemberReport {
     std::string unmet{};       ///< the requirement that it misses, in words: "it is a standby"
     bool fenced = false;       ///< the fence of a failover has stopped it (policies/incidents/fenced_targets.hpp)
     Sparse<DisputeReport> dispute{};
+    std::string errors{}; ///< It is unhealthy and keeps failing: its count and its last error.
     bool has_had_lag = false; ///< It is a standby whose lag was measured, although `lag` may be unknown by now.
 };
 

@@ -12,6 +12,7 @@
 #include "policies/service/sites/divergence.hpp"
 #include "policies/service/sites/early_use.hpp"
 #include "policies/service/sites/eligibility.hpp"
+#include "policies/service/sites/readers.hpp"
 #include "policies/service/sites/site_facts.hpp"
 #include "policies/service/sites/working.hpp"
 
@@ -67,7 +68,7 @@ void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
         t.causes.back().fault = t.fault;
     }
     auto& said = t.say(now.fit ? Change::endpoint_fit : Change::endpoint_unfit,
-                       now.fit ? Severity::info : Severity::warning, t.why);
+                       now.fit || now.spares_primary ? Severity::info : Severity::warning, t.why);
     said.datacenter = t.datacenter(e);
     said.from = now.fit ? "unfit" : "fit";
     said.to = now.fit ? "fit" : "unfit";
@@ -197,7 +198,9 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     borrow_ipv4_verdict(t, e, state.assessment);
     state.readiness = cold ? state.assessment.stateful : both_tiers(state.assessment);
     const Override* o = ruling_override(t.c, e);
-    const bool excluded = excludes(o) || all_drained || !named(t.c.service, e, state.weight);
+    const bool is_unwanted = excludes(o) || all_drained || !named(t.c.service, e, state.weight);
+    state.spares_primary = !o && !is_unwanted && spares_primary(t.s, t.c, e);
+    const bool excluded = is_unwanted || state.spares_primary;
     t.outdates_reason |= state.observed.readiness != state.readiness || state.excluded != excluded;
     state.observed = {state.assessment.application, state.assessment.stateful, state.readiness};
     state.excluded = excluded;
@@ -263,7 +266,7 @@ void assess_endpoints(Turn& t) {
     const std::vector<unsigned> weights = weights_of(t.c.model, t.c.service, t.c.overrides, t.c.now.wall);
     for (const bool dependent : {false, true})
         for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
-            if (drain_depends_on_others(t.s, t.c, e) != dependent) continue;
+            if ((drain_depends_on_others(t.s, t.c, e) || has_readers_primary(t.c, e)) != dependent) continue;
             t.s.endpoints[e].weight = review_object_drain(t, e, weights[e]);
             assess_endpoint(t, e);
         }

@@ -24,10 +24,11 @@ struct Eligibility {
     /// hold-down ends.
     Assessment assessment;
     Readiness readiness = Readiness::undecided;
-    bool fit = false;      ///< open_service() also sets it, together with `presumed`.
-    bool was_fit = false;  ///< An endpoint that has never been fit was not taken out (L9).
-    bool degraded = false; ///< The endpoint is ready, but ranks behind the others.
-    bool excluded = false; ///< An override, the weight 0 or the policy gives it no traffic (L7).
+    bool fit = false;            ///< open_service() also sets it, together with `presumed`.
+    bool was_fit = false;        ///< An endpoint that has never been fit was not taken out (L9).
+    bool degraded = false;       ///< The endpoint is ready, but ranks behind the others.
+    bool excluded = false;       ///< An override, the weight 0 or the policy gives it no traffic (L7).
+    bool spares_primary = false; ///< It is excluded only because a standby serves its readers.
     /// Its outage was intended, so its return is no flapping (L5). review_work() also sets this.
     bool planned = false;
     bool presumed = false; ///< open_service() keeps an endpoint fit that cannot be judged yet (L20).

@@ -31,7 +31,7 @@ scenarios = files(
   'drills/l03_own_interface.cpp', 'drills/l03_push.cpp', 'drills/l03_stalled.cpp', 'drills/l03_unreachable.cpp',
   'drills/l04_everything_silent.cpp', 'drills/l04_one_of_two_and_a_flaky_target.cpp', 'drills/l04_references_silent.cpp',
   'drills/l04_two_of_three_dead.cpp', 'drills/l04_uplink_cut_for_an_hour.cpp', 'drills/l05_flapping.cpp',
-  'drills/l06_alias.cpp', 'drills/l06_one_address.cpp', 'drills/l06_several_targets.cpp', 'drills/l07_fit.cpp',
+  'drills/l06_alias.cpp', 'drills/l06_one_address.cpp', 'drills/l06_several_targets.cpp', 'drills/l07_fit.cpp', 'drills/l07_readers.cpp',
   'drills/l08_nothing_fit.cpp', 'drills/l09_brake.cpp', 'drills/l10_last_living_site.cpp', 'drills/l11_families.cpp',
   'drills/l12_failback.cpp', 'drills/l13_another_history.cpp', 'drills/l13_claims.cpp', 'drills/l13_who_is_followed.cpp',
   'drills/l14_no_primary.cpp', 'drills/l14_partial_failure.cpp',
@@ -50,7 +50,7 @@ scenarios = files(
   'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp', 'cluster/required_role.cpp', 'cluster/stores.cpp',
   'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/interruption.cpp',
   'cluster/missing_reports.cpp', 'cluster/open_ended.cpp', 'cluster/many_databases.cpp',
-  'cluster/overrides.cpp', 'cluster/partial_failures.cpp', 'cluster/before_fence.cpp', 'cluster/after_fence.cpp', 'cluster/shared_database.cpp', 'cluster/votes.cpp', 'cluster/without_peer.cpp')
+  'cluster/overrides.cpp', 'cluster/detection.cpp', 'cluster/partial_failures.cpp', 'cluster/before_fence.cpp', 'cluster/after_fence.cpp', 'cluster/shared_database.cpp', 'cluster/votes.cpp', 'cluster/without_peer.cpp')
 # The scenarios of the gate and the pair are a program of their own, because the first tier has no time to compile the others.
 safety_scenarios = files(
   'drills/renewed_report.cpp', 'drills/safe_defaults.cpp',

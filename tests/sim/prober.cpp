@@ -43,27 +43,33 @@ void SimProber::assign(std::vector<probes::Assignment> members) {
         auto& look = kept[m.member];
         if (auto known = by_id_.find(m.member); known != by_id_.end()) {
             look = std::move(known->second);
+            look->spec.detection = m.spec.detection;
             continue;
         }
         look = std::make_unique<Look>();
         look->member = m.member;
         look->target = &world_.aim(m.spec);
         look->spec = std::move(m.spec);
-        look->place = line_.insert(line_.begin(), {now(), look.get()});
+        look->regular = {.look = look.get(), .place = line_.insert(line_.begin(), {now(), &look->regular})};
         fresh.push_back(look.get());
     }
-    for (const auto& [id, gone] : by_id_)
-        if (gone) line_.erase(gone->place);
+    for (const auto& [id, gone] : by_id_) {
+        if (!gone) continue;
+        line_.erase(gone->regular.place);
+        for (const Probe& probe : gone->beside) line_.erase(probe.place);
+    }
     by_id_ = std::move(kept);
     for (auto* look : fresh) begin(*look, now());
     arm();
 }
 
-void SimProber::begin(Look& look, Moment when) {
-    look.begun = when;
-    look.silence = false;
+void SimProber::begin(Look& look, Moment when, bool requested) {
+    Probe& probe = look.regular;
+    probe.begun = when;
+    probe.silence = false;
+    probe.lateness = lateness_of(look.cadence, look.spec.check->timing, look.spec.detection, requested);
     look.again = false;
-    schedule(look, when + world_.latency(*look.target));
+    schedule(probe, when + world_.latency(*look.target));
 }
 
 void SimProber::look(std::span<const MemberId> members) {
@@ -81,64 +87,95 @@ void SimProber::watched_end(const Target& target) {
 void SimProber::stall(Duration d) {
     auto end = now() + d;
     for (auto& [id, look] : by_id_) {
-        bool begun = under_way(*look);
-        if (!begun && look->begun < end) begin(*look, end);
-        if (!begun) continue;
-        look->silence = true;
-        schedule(*look, end);
+        const auto time_out = [&](Probe& probe) {
+            probe.silence = true;
+            probe.lateness.reset();
+            schedule(probe, end);
+        };
+        if (under_way(*look)) time_out(look->regular);
+        else if (look->regular.begun < end) begin(*look, end);
+        std::ranges::for_each(look->beside, time_out);
     }
     arm();
 }
 
 void SimProber::at_once(Look& look) {
-    if (look.begun == now()) return;
+    if (look.regular.begun == now()) return;
     if (under_way(look)) {
         look.again = true;
         return;
     }
-    begin(look, now());
+    begin(look, now(), true);
 }
 
 // The moment an answer would arrive, or the timeout.
-void SimProber::attend(Look& look) {
+void SimProber::attend(Probe& probe) {
+    if (now() < probe.due) return report_late(probe);
     Observation seen;
-    if (look.silence) {
+    if (probe.silence) {
         saying::nothing().into(seen);
-        return result(look, seen);
+        return result(probe, seen);
     }
-    auto timeout = look.spec.check->timing.timeout;
-    auto takes = world_.see(*look.target, now(), seen, eye_);
+    auto timeout = probe.look->spec.check->timing.timeout;
+    auto takes = world_.see(*probe.look->target, now(), seen, eye_);
     if (takes > timeout) {
-        look.silence = true;
-        return schedule(look, std::max(look.begun + timeout, now()));
+        probe.silence = true;
+        return schedule(probe, std::max(probe.begun + timeout, now()));
     }
-    if (look.begun + takes > now()) return schedule(look, look.begun + takes);
-    result(look, seen);
+    if (probe.begun + takes > now()) return schedule(probe, probe.begun + takes);
+    result(probe, seen);
 }
 
-void SimProber::result(Look& look, Observation& seen) {
+void SimProber::report_late(Probe& probe) {
+    Look& look = *probe.look;
+    const Lateness lateness = std::exchange(probe.lateness, std::nullopt).value();
+    schedule(probe, probe.due);
+    if (lateness.followers > 0 && look.beside.size() + (under_way(look) ? 1 : 0) < most_overlapping_probes) {
+        Probe& next = look.beside.emplace_back(Probe{.look = &look, .begun = now()});
+        if (lateness.followers > 1) next.lateness = {lateness.after, lateness.followers - 1};
+        next.place = line_.insert({now(), &next});
+        schedule(next, now() + world_.latency(*look.target));
+    }
+    const Observation notice{.member = look.member,
+                             .begun = loop_.instant(probe.begun),
+                             .ended = loop_.instant(now()),
+                             .late = true};
+    sink_({&notice, 1});
+}
+
+void SimProber::result(Probe& probe, Observation& seen) {
+    Look& look = *probe.look;
     ++looks_;
     ++look.target->looks;
     const auto& check = *look.spec.check;
     seen.member = look.member;
-    seen.begun = loop_.instant(look.begun);
+    seen.begun = loop_.instant(probe.begun);
     seen.ended = loop_.instant(now());
+    seen.overtaken = look.cadence.has_overtaken(seen);
+    const auto quick = next_look(look.cadence, seen, check);
+    if (&probe != &look.regular) {
+        line_.erase(probe.place);
+        look.beside.remove_if([&](const Probe& other) { return &other == &probe; });
+        if (quick && look.beside.empty() && !under_way(look)) begin(look, now());
+        return sink_({&seen, 1});
+    }
 
     auto shortened = 1.0 - 0.1 * random_.unit(); // jitter shortens only: every look within one interval
     auto period = std::chrono::duration_cast<Duration>(check.timing.interval * shortened);
     if (!std::exchange(look.looked, true)) // many that begin together do not go on together
         period = std::chrono::duration_cast<Duration>(check.timing.interval * random_.unit());
-    auto next = std::max(look.begun + period, now());
-    if (auto quick = next_look(look.cadence, seen, check)) next = now() + *quick;
+    auto next = std::max(probe.begun + period, now());
+    if (quick) next = now() + *quick;
     if (look.again) next = now();
-    begin(look, next);
+    begin(look, next, look.again);
     sink_({&seen, 1});
 }
 
-void SimProber::schedule(Look& look, Moment due) {
-    auto entry = line_.extract(look.place);
-    entry.key() = due;
-    look.place = line_.insert(std::move(entry));
+void SimProber::schedule(Probe& probe, Moment due) {
+    probe.due = due;
+    auto entry = line_.extract(probe.place);
+    entry.key() = probe.lateness ? std::min(due, probe.begun + probe.lateness->after) : due;
+    probe.place = line_.insert(std::move(entry));
 }
 
 void SimProber::arm() {
@@ -152,9 +189,9 @@ void SimProber::arm() {
 void SimProber::run() {
     auto spent = std::move(timer_); // alive until we are done: it is what called us
     while (!line_.empty()) {
-        auto [when, look] = *line_.begin();
+        auto [when, probe] = *line_.begin();
         if (when > now() && !loop_.leap(when)) break;
-        attend(*look);
+        attend(*probe);
     }
     arm();
 }

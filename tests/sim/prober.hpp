@@ -1,14 +1,16 @@
 // The simulated prober: the real rhythm of looking, at the simulated world.
 //
 // Interval start to start with jitter that only shortens, a timeout, quick re-tests by the real next_look(),
-// never two looks at one member at once. One look is one event, at the moment of its result: what it saw is
-// what the world was then. A closed connection under `watch` is told by the story (watched_end).
+// further probes beside a late one by the real lateness_of(). One look is one event, at the moment of its
+// result: what it saw is what the world was then. A closed connection under `watch` is told by the story
+// (watched_end).
 #pragma once
 
 #include "probes/prober.hpp"
 #include "tests/sim/random.hpp"
 #include "tests/sim/world.hpp"
 
+#include <list>
 #include <map>
 
 namespace fairway::sim {
@@ -31,26 +33,35 @@ class SimProber : public probes::Prober {
 
   private:
     struct Look;
-    using Line = std::multimap<Moment, Look*>;
+    struct Probe;
+    using Line = std::multimap<Moment, Probe*>;
+    struct Probe {
+        Look* look = nullptr;
+        Moment begun{};                     ///< of the look under way, or of the next
+        Moment due{};                       ///< of its result
+        bool silence = false;               ///< no answer will come: waiting for the timeout
+        std::optional<Lateness> lateness{}; ///< unset once it has been reported
+        Line::iterator place{};
+    };
     struct Look {
         MemberId member = 0;
         ProbeSpec spec;
         Target* target = nullptr;
         Cadence cadence;
-        Moment begun{};       ///< of the look under way, or of the next
-        bool silence = false; ///< no answer will come: waiting for the timeout
-        bool again = false;   ///< asked for while one was under way
+        Probe regular;
+        std::list<Probe> beside;
+        bool again = false; ///< asked for while one was under way
         bool looked = false;
-        Line::iterator place{};
     };
 
-    void begin(Look& look, Moment when);
-    void attend(Look& look);
-    void result(Look& look, Observation& seen);
-    bool under_way(const Look& look) const { return look.begun <= now(); }
+    void begin(Look& look, Moment when, bool requested = false);
+    void attend(Probe& probe);
+    void report_late(Probe& probe);
+    void result(Probe& probe, Observation& seen);
+    bool under_way(const Look& look) const { return look.regular.begun <= now(); }
     Moment now() const { return loop_.world_now(); }
     void at_once(Look& look);
-    void schedule(Look& look, Moment due);
+    void schedule(Probe& probe, Moment due);
     void arm();
     void run();
     void ask(const std::string& name);

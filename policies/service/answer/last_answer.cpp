@@ -181,7 +181,7 @@ bool same_but_ttl(const AnswerPlan& a, const AnswerPlan& b) {
 
 void adopt_plan(Turn& t, AnswerPlan plan) {
     if (t.abstains) plan = {.undecided = plan.undecided};
-    plan.ttl = settle_ttl(t);
+    plan.ttl = settle_ttl(t, plan);
     expect_sound(plan, t);
     const AnswerPlan before = std::exchange(t.s.plan, std::move(plan));
     report_plan(t, before);

@@ -132,7 +132,7 @@ void use_last_resorts(Turn& t, bool needed) {
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
         const EndpointState& state = t.s.endpoints[e];
         const bool is_needed = needed || is_needed_by_branch(t, e);
-        if (!state.fit && (is_needed || state.brake.replaces_dead) && may_be_last_resort(t, e))
+        if (!state.fit && (is_needed || state.brake.fills_floor) && may_be_last_resort(t, e))
             use_at_once(t, e, is_needed ? "no other site is healthy" : "too many sites would be out");
         any_usable |= state.fit || state.delays.last_resort;
     }

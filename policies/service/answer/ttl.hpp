@@ -1,6 +1,7 @@
 // This stage keeps the TTL at `min` until nothing has been pending for `max`.
 #pragma once
 
+#include "policies/answer_plan.hpp"
 #include "policies/service/stage.hpp"
 
 namespace fairway::policies {
@@ -13,6 +14,6 @@ struct TtlState {
     void reload() { unquiet = false; }
 };
 
-std::uint32_t settle_ttl(Turn& t);
+std::uint32_t settle_ttl(Turn& t, const AnswerPlan& plan);
 
 } // namespace fairway::policies

@@ -3,6 +3,7 @@
 #include "policies/service/database/data_risk.hpp"
 
 #include "config/sentence.hpp"
+#include "config/stateless.hpp"
 #include "policies/service/database/cold.hpp"
 #include "policies/service/database/database.hpp"
 #include "policies/service/database/site_data.hpp"
@@ -176,7 +177,7 @@ std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext
     if (s.endpoints[to].group.risk) return s.endpoints[to].group.risk;
     if (is_cold(s, c, to) && !copy_is_seen(c, to))
         return "the data loss is unknown, because no check reports on the copy in " + c.datacenter(to);
-    if (!reports_lag(c)) return std::nullopt;
+    if (!reports_lag(c) || only_reads(c.service, c.model)) return std::nullopt;
     const SiteData data = site_data(s, c, to);
     if (data.databases.empty()) return "no standby database responds in " + c.datacenter(to);
     // Beside a database that has a limit, one without it is not meant to hold a failover back.

@@ -35,43 +35,11 @@ static Instant out_longest(const Turn& t) {
     return longest;
 }
 
-/// Other policies answer a site that the brake keeps only if they have no healthy one.
-static bool shares_with_unhealthy(const Policy& policy) {
-    bool shares = false;
-    each_policy(policy, [&](const Policy& p) {
-        shares |= std::holds_alternative<Weighted>(p) || std::holds_alternative<Sticky>(p) ||
-                  std::holds_alternative<RoundRobin>(p);
-    });
-    return shares;
-}
-
-/// The first site that is out, works, and only waits for its delays.
-static std::optional<EndpointIndex> waiting_site(const Turn& t, const std::vector<bool>& stays) {
-    for (EndpointIndex e = 0; e < stays.size(); ++e) {
-        const EndpointState& state = t.s.endpoints[e];
-        const bool is_out = state.out_since && !stays[e] && !t.c.service.endpoints[e].backup;
-        if (is_out && state.work.verdict == Readiness::ready && state.group.verdict != Readiness::unready &&
-            has_risen(t.s, t.c, e) && !catches_up(t.s, t.c, e))
-            return e;
-    }
-    return std::nullopt;
-}
-
-/// A waiting site takes the place of a dead one among those that stay. They exchange their times, so that the
-/// dead one remains out when the other has become healthy.
-static void replace_dead_sites(Turn& t, std::vector<bool>& stays) {
-    for (EndpointIndex e = 0; e < stays.size(); ++e) {
-        EndpointState& dead = t.s.endpoints[e];
-        const auto other =
-            stays[e] && dead.work.verdict == Readiness::unready ? waiting_site(t, stays) : std::nullopt;
-        if (!other) continue;
-        stays[e] = false;
-        stays[*other] = true;
-        EndpointState& waiting = t.s.endpoints[*other];
-        if (waiting.out_since >= dead.out_since) continue;
-        std::swap(waiting.out_since, dead.out_since);
-        waiting.was_fit = t.noted = true;
-    }
+/// It is out, has passed `rise` probes, and only waits for its delays.
+static bool is_waiting(const Turn& t, EndpointIndex e) {
+    const EndpointState& state = t.s.endpoints[e];
+    return state.out_since && state.work.verdict == Readiness::ready &&
+           state.group.verdict != Readiness::unready && has_risen(t.s, t.c, e) && !catches_up(t.s, t.c, e);
 }
 
 /// While only last resorts are answered, the dead sites have left. The brake does not bring them back.
@@ -79,7 +47,7 @@ static void forget_dead_sites(Turn& t) {
     if (!none_fit(t.s) ||
         std::ranges::none_of(t.s.endpoints, [](auto& one) { return one.delays.last_resort; }))
         return;
-    const Instant long_ago = t.c.now.mono - t.c.model.brake.within;
+    const Instant long_ago = t.c.now.mono - t.c.model.brake.of(t.c.service).within;
     for (EndpointState& state : t.s.endpoints) {
         if (state.work.verdict != Readiness::unready || !state.out_since || *state.out_since <= long_ago)
             continue;
@@ -88,21 +56,32 @@ static void forget_dead_sites(Turn& t) {
     }
 }
 
-/// `latency` and `geo` send no client to a dead site that the brake keeps. Returns the waiting sites that
-/// they need to reach the brake's floor, first those that have their clients back already.
-static std::vector<bool> needed_for_floor(const Turn& t, std::size_t count) {
-    std::vector<bool> needed(t.s.endpoints.size());
+/// Sets `fills_floor` of as many waiting sites as are needed to have `floor` in rotation, first of those that
+/// have their clients back already. Returns how many places are left for failing sites.
+static std::size_t fill_floor(Turn& t, std::size_t floor) {
     std::size_t serving = 0;
-    for (EndpointIndex e = 0; e < needed.size(); ++e) {
+    std::vector<EndpointIndex> waiting;
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
         const EndpointState& state = t.s.endpoints[e];
         if (t.c.service.endpoints[e].backup || state.excluded) continue;
-        const bool is_back = state.delays.last_resort && state.work.verdict == Readiness::ready;
-        serving += state.fit || is_back || state.readiness == Readiness::undecided;
-        needed[e] = is_back && !state.fit;
+        const bool is_back =
+            state.delays.last_resort && state.work.verdict == Readiness::ready && state.share > 0;
+        if (state.fit || state.readiness == Readiness::undecided) ++serving;
+        else if (is_back) waiting.insert(waiting.begin(), e);
+        else if (is_waiting(t, e)) waiting.push_back(e);
     }
-    for (; serving + allowed_out(count, t.c.model.brake) < count; ++serving)
-        if (const auto e = waiting_site(t, needed)) needed[*e] = true;
-    return needed;
+    for (const EndpointIndex e : waiting) t.s.endpoints[e].brake.fills_floor = serving++ < floor;
+    return floor - std::min(serving, floor);
+}
+
+/// Of the failing sites that would stay, keeps as many as there are places, those that have failed last.
+static void limit_to(std::size_t places, std::vector<bool>& stays,
+                     std::span<const std::optional<Instant>> out) {
+    std::vector<EndpointIndex> order;
+    for (EndpointIndex e = 0; e < stays.size(); ++e)
+        if (stays[e]) order.push_back(e);
+    std::ranges::stable_sort(order, {}, [&](EndpointIndex e) { return out[e]; });
+    for (std::size_t k = 0; k + places < order.size(); ++k) stays[order[k]] = false;
 }
 
 /// The brake distrusts checks, but not what the other members of a store show (L14a).
@@ -115,6 +94,7 @@ void pull_brake(Turn& t) {
         for (EndpointState& e : t.s.endpoints) e.brake.keeps = false;
         return;
     }
+    const Brake settings = t.c.model.brake.of(t.c.service);
     forget_dead_sites(t);
     std::vector<std::optional<Instant>> out;
     std::size_t count = 0;
@@ -130,23 +110,24 @@ void pull_brake(Turn& t) {
         any_fit |= e.fit;
     }
     if (t.c.votes) count_together(out);
-    const auto at_once = braked(out, count, t.c.model.brake, t.c.now.mono);
+    const auto at_once = braked(out, count, settings, t.c.now.mono);
     const unsigned least = t.c.model.rules.min_datacenters;
     const auto ruled = kept(out, count, least);
     std::vector<bool> stays(out.size());
     for (EndpointIndex e = 0; e < out.size(); ++e) // With nothing fit the brake is not asked (L8).
         stays[e] = any_fit && (at_once[e] || (least > 1 && ruled[e])) && may_be_kept(t.s.endpoints[e]);
-    const bool prefers_working =
-        std::ranges::count(stays, true) > 0 && shares_with_unhealthy(t.c.service.policy);
-    if (prefers_working) replace_dead_sites(t, stays);
-    const bool fills_floor = any_fit && topological(t.c.service.policy) && !prefers_working;
-    const std::vector<bool> needed = fills_floor ? needed_for_floor(t, count) : std::vector<bool>();
+    for (EndpointState& state : t.s.endpoints) state.brake.fills_floor = false;
+    if (any_fit && !std::holds_alternative<ActivePassive>(t.c.service.policy)) { // that one needs one site
+        const std::size_t by_share = count - std::min(count, allowed_out(count, settings));
+        const std::size_t places =
+            fill_floor(t, std::max<std::size_t>(by_share, std::min<std::size_t>(least, count - 1)));
+        for (EndpointIndex e = 0; e < out.size(); ++e)
+            stays[e] = stays[e] && !t.s.endpoints[e].brake.fills_floor;
+        limit_to(places, stays, out);
+    }
     for (EndpointIndex e = 0; e < out.size(); ++e) {
         EndpointState& state = t.s.endpoints[e];
-        state.brake.replaces_dead = stays[e] && prefers_working && state.work.verdict == Readiness::ready &&
-                                    has_risen(t.s, t.c, e) && !catches_up(t.s, t.c, e);
-        state.brake.replaces_dead |= fills_floor && needed[e];
-        const bool brake = stays[e] && !state.brake.replaces_dead;
+        const bool brake = stays[e];
         if (brake && !t.s.endpoints[e].brake.keeps) {
             auto& said = t.say(Change::endpoint_braked, Severity::warning,
                                t.datacenter(e) + " is unhealthy, but stays in rotation, because " +
@@ -154,13 +135,13 @@ void pull_brake(Turn& t) {
                                                : "min_datacenters is " + std::to_string(least) + ": ") +
                                    unfit_reason(t.s, t.c, e));
             said.datacenter = t.datacenter(e);
-        } else if (!brake && state.brake.keeps && !state.fit && !state.brake.replaces_dead)
+        } else if (!brake && state.brake.keeps && !state.fit && !state.brake.fills_floor)
             t.because(e, t.datacenter(e) + " is now out of rotation: " + unfit_reason(t.s, t.c, e));
         expect(!brake || !t.s.endpoints[e].excluded, "the brake keeps no site that an operator took out");
         t.noted |= state.brake.keeps != brake;
         state.brake.keeps = brake;
     }
-    if (auto due = brake_due(out, t.c.model.brake, t.c.now.mono)) t.due(*due);
+    if (auto due = brake_due(out, settings, t.c.now.mono)) t.due(*due);
 }
 
 } // namespace fairway::policies

@@ -7,8 +7,8 @@ namespace fairway::policies {
 
 /// pull_brake() writes this state.
 struct BrakeState {
-    bool keeps = false;         ///< The endpoint is unhealthy, and stays in rotation.
-    bool replaces_dead = false; ///< The brake keeps it in place of a site that does not work.
+    bool keeps = false;       ///< The endpoint is unhealthy, and stays in rotation.
+    bool fills_floor = false; ///< It works again, and is used at once because too many sites are out.
 };
 
 void pull_brake(Turn& t);

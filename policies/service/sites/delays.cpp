@@ -29,32 +29,6 @@ void review_lone_outage(Turn& t, EndpointIndex e) {
     }
 }
 
-/// Some check of the application fails a fifth of its probes on every target that gets clients.
-bool struggles(const ServiceContext& c, EndpointIndex e) {
-    return std::ranges::any_of(c.bound[e].application, [&](const BoundCheck& b) {
-        bool any = false;
-        for (const MemberSlot slot : b.members) {
-            const MemberState& m = c.members[slot];
-            if (m.health.verdict() != Readiness::ready) continue;
-            if (!m.health.recent.fail_at(std::min(0.2, m.spec.check->max_failure_rate.value_or(1))))
-                return false;
-            any = true;
-        }
-        return any && b.should_pass;
-    });
-}
-
-/// A site that has flapped is better than those that fail now.
-bool all_eligible_struggle(const Turn& t) {
-    bool any = false;
-    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
-        if (!t.s.endpoints[e].fit || is_stopgap(t.c.service, e)) continue;
-        if (!struggles(t.c, e)) return false;
-        any = true;
-    }
-    return any;
-}
-
 } // namespace
 
 bool is_latched(const Turn& t, EndpointIndex e) {
@@ -110,7 +84,6 @@ bool is_damped(Turn& t, EndpointIndex e) {
         t.noted |= state.delays.end_suppression();
         return false;
     }
-    if (state.delays.damping.suppressed && all_eligible_struggle(t) && !struggles(t.c, e)) end_damping(t, e);
     const bool was_suppressed = state.delays.damping.suppressed;
     if (state.delays.held_until && state.readiness == Readiness::ready) {
         t.due(*state.delays.held_until);

@@ -5,6 +5,7 @@
 #include "policies/service/overrides/rulings.hpp"
 #include "policies/service/overrides/steering.hpp"
 #include "policies/service/sites/divergence.hpp"
+#include "policies/service/sites/readers.hpp"
 #include "policies/service/sites/site_facts.hpp"
 
 #include <algorithm>
@@ -25,9 +26,9 @@ std::string check_text(const MemberState& m) {
 
 std::string member_text(const ServiceContext& c, const MemberState& m) {
     const std::string text = check_text(m);
-    if (m.health.rate_limit->exceeded && m.health.recent.failed_share() > *m.spec.check->max_failure_rate / 2)
-        return text + " fails " + percent(m.health.recent.observed_share()) +
-               " of its probes (max_failure_rate): " + m.health.recent_failures->back();
+    if (m.health.keeps_failing() && m.health.count.value() > 0 &&
+        m.health.works.fails < m.spec.check->timing.fall)
+        return text + " " + errors_text(m);
     if (m.health.verdict() == Readiness::unready && m.health.dispute().fails_somewhere())
         return text + " " + dispute_text(m.health.dispute(), *c.votes);
     const Observation& last = m.health.last;
@@ -96,6 +97,7 @@ std::string unfit_reason(const ServiceState& s, const ServiceContext& c, Endpoin
     if (const Override* o =
             state.weight == 0 ? weighing(c.model, c.service, c.overrides, c.now.wall) : nullptr)
         return deed(*o, "the service", c.now.wall);
+    if (state.spares_primary) return "it has the primary, and a standby serves the readers";
     if (state.excluded) return "the policy gives it no traffic: its weight is 0, or it is not named there";
     return observed_reason(s, c, e);
 }
@@ -128,6 +130,7 @@ std::string observed_reason(const ServiceState& s, const ServiceContext& c, Endp
     if (state.kept < 1)
         return "its checks pass, and " + percent(1 - state.kept) + " of its traffic is drained";
     if (endpoint.backup) return "its checks pass, and it is a backup";
+    if (has_readers_primary(c, e)) return "its checks pass, and it has the primary";
     if (state.share < 1)
         return "its checks pass, and it requests " + percent(state.share) + " of its usual traffic";
     const bool checked =

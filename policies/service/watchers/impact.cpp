@@ -132,8 +132,47 @@ bool fails_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex
            (failure_for_clients(s, c, e) || has_yet_to_rise(s, c, e));
 }
 
+/// The target has persistent errors for this node, and for every other one that votes on it.
+static bool has_errors_for_all(const ServiceContext& c, MemberSlot slot) {
+    if (!c.members[slot].health.errors->persistent.since()) return false;
+    for (NodeIndex n = 0; c.votes && n < c.votes->peers.size(); ++n) {
+        const Cast& cast = c.votes->polls[slot].casts[n];
+        if (c.votes->is_present(n) && cast.vote != Vote::none && !cast.evidence->struggles) return false;
+    }
+    return true;
+}
+
+/// A target of the first check whose healthy targets all have persistent errors.
+static const MemberState* errors_of_site(const ServiceContext& c, EndpointIndex e) {
+    for (const BoundCheck& b : c.bound[e].application) {
+        const MemberState* first = nullptr;
+        const auto has_errors = [&](MemberSlot slot) {
+            if (c.members[slot].health.verdict() != Readiness::ready) return true;
+            if (!first) first = &c.members[slot];
+            return has_errors_for_all(c, slot);
+        };
+        if (b.should_pass && std::ranges::all_of(b.members, has_errors) && first) return first;
+    }
+    return nullptr;
+}
+
+std::optional<SharedErrors> errors_everywhere(const ServiceState& s, const ServiceContext& c) {
+    std::optional<SharedErrors> found;
+    for (EndpointIndex e = 0; c.service.moves_freely && e < s.endpoints.size(); ++e) {
+        if (!usable_here(s.endpoints[e]) || is_stopgap(c.service, e)) continue;
+        const MemberState* m = errors_of_site(c, e);
+        if (!m) return std::nullopt;
+        if (!found) found = SharedErrors{m};
+        if (m->health.count.value() > found->worst->health.count.value()) found->worst = m;
+        found->since = std::max(found->since, *m->health.errors->persistent.since());
+        found->go_on |= 2 * m->health.count.value() > failure_limit(*m->spec.check);
+    }
+    return found;
+}
+
 bool is_failure_seen(const ServiceState& s, const ServiceContext& c) {
-    if (s.cannot_commit || answer_is_error(s, c) || serves_standby(s, c)) return true;
+    if (s.cannot_commit || errors_everywhere(s, c) || answer_is_error(s, c) || serves_standby(s, c))
+        return true;
     return std::ranges::any_of(s.plan.choices, [&](const Choice& k) {
         if (k.endpoint == no_endpoint) return k.fails();
         return application_responds_badly(s, c, k.endpoint) || database_is_stopped(s, c, k.endpoint);

@@ -31,4 +31,12 @@ bool answers_only_primaries(const ServiceState& s, const ServiceContext& c);
 /// DNS answers with an error or with the page of `on_all_down`, in place of any site.
 bool answer_is_error(const ServiceState& s, const ServiceContext& c);
 
+/// All sites in rotation have persistent errors (L2a).
+struct SharedErrors {
+    const MemberState* worst = nullptr;
+    Instant since{};
+    bool go_on = false; ///< The worst target is still above half its limit.
+};
+std::optional<SharedErrors> errors_everywhere(const ServiceState& s, const ServiceContext& c);
+
 } // namespace fairway::policies

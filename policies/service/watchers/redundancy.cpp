@@ -20,7 +20,7 @@ std::vector<bool> able(const ServiceState& s, const ServiceContext& c) {
     std::vector<bool> out;
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
         const bool seat = c.service.follows_primary() && s.followed && s.followed->endpoint == e;
-        const bool healthy = usable_here(s.endpoints[e]);
+        const bool healthy = usable_here(s.endpoints[e]) || s.endpoints[e].spares_primary;
         out.push_back(c.service.follows_primary() && !seat ? can_take_over(s, c, e) : healthy);
     }
     return out;

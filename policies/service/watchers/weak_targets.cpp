@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace fairway::policies {
 
@@ -23,7 +24,7 @@ std::optional<Instant> address_down_since(const ServiceContext& c, EndpointIndex
     for (const BoundCheck& b : c.bound[e].application) {
         if (!b.per_address || !b.should_pass || address >= b.members.size()) continue;
         const MemberHealth& h = c.members[b.members[address]].health;
-        if (h.verdict() == Readiness::unready && !h.recovers()) return h.since();
+        if (h.verdict() == Readiness::unready && (!h.recovers() || h.keeps_failing())) return h.since();
     }
     return std::nullopt;
 }
@@ -142,25 +143,30 @@ std::optional<Alarm> idle_failure_alarm(const ServiceState& s, const ServiceCont
 }
 
 std::vector<Alarm> flaky_target_alarms(const Model& model, std::span<const MemberState> members,
-                                       std::span<const ServiceState> services, Instant now) {
-    const auto since = [](const MemberState* m) { return *m->health.failure_rate.high_since(); };
+                                       std::span<const ServiceState> services, std::span<const Alarm> raised,
+                                       Instant now) {
+    const auto since = [](const MemberState* m) { return *m->health.errors->persistent.since(); };
+    std::set<std::string> paged;
+    for (const Alarm& a : raised)
+        if (a.id == AlarmId::high_error_rate) paged.insert(a.service);
+    const auto is_paged = [&](ServiceIndex s) { return paged.contains(model.services[s].title()); };
     std::map<std::string_view, std::vector<const MemberState*>> by_datacenter;
     for (const MemberState& m : members)
-        if (m.datacenter && m.health.failure_rate.high_since() && m.health.verdict() == Readiness::ready)
+        if (m.datacenter && m.health.errors->persistent.since() && m.health.verdict() == Readiness::ready)
             by_datacenter[m.spec.datacenter].push_back(&m);
     std::vector<Alarm> alarms;
     for (const auto& [datacenter, flaky] : by_datacenter) {
         const MemberState* first = std::ranges::min(flaky, {}, since);
         std::string text = "the check " + first->spec.check->name + " of " + first->spec.target_text() +
-                           " in " + first->spec.datacenter + " has failed " +
-                           percent(first->health.failure_rate.share()) +
-                           " of its probes in the last 5 minutes. It stays in rotation";
+                           " in " + first->spec.datacenter + " has failed " + count_text(*first) +
+                           ". It stays in rotation";
         if (const std::string& error = first->health.recent_failures->back(); !error.empty())
             text += ". Error: " + error;
         if (flaky.size() > 1) text += ". The same holds for " + counted(flaky.size() - 1, "other target");
         alarms.push_back(make_alarm(AlarmId::flaky_target, text, since(first), "", first->spec.datacenter));
         alarms.back().quiet = std::ranges::none_of(flaky, [&](const MemberState* m) {
-            return now - since(m) >= weak_target_pages_after && is_in_regular_use(*m, model, services);
+            return now - since(m) >= weak_target_pages_after && is_in_regular_use(*m, model, services) &&
+                   std::ranges::none_of(m->services, is_paged);
         });
     }
     return alarms;

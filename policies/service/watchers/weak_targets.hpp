@@ -16,9 +16,11 @@ std::optional<Alarm> dead_member_alarm(const ServiceState& s, const ServiceConte
 /// The application of an endpoint with weight 0 fails, and has worked before.
 std::optional<Alarm> idle_failure_alarm(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 
-/// One alarm for each datacenter that has targets with a high rate of failed probes.
+/// One alarm for each datacenter that has targets with a high rate of failed probes. It pages
+/// for no service that has the alarm `high_error_rate` among those `raised`.
 std::vector<Alarm> flaky_target_alarms(const Model& model, std::span<const MemberState> members,
-                                       std::span<const ServiceState> services, Instant now);
+                                       std::span<const ServiceState> services, std::span<const Alarm> raised,
+                                       Instant now);
 
 /// One alarm for each datacenter in which a certificate of an application is about to expire.
 std::vector<Alarm> certificate_alarms(std::span<const MemberState> members, Instant started, Now now);

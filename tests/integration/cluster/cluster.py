@@ -124,6 +124,7 @@ def _(world):
         wait_until(f"{node} leaves east", lambda n=node: world.nodes[n].status()["services"][0]["endpoints"][0]["in_plan"] is False, 15)
     for node in ("ns2", "ns3"):
         equal(world.answers(node), left, f"{node} answers")
+    wait_until("ns2 reports the loss of ns1", lambda: "node_lost" in world.nodes["ns2"].alarms(), 15)
     alarm = next(a["text"] for a in world.nodes["ns2"].status()["alarms"] if a["id"] == "node_lost")
     check(alarm.startswith("The name server ns1 in east is unreachable"), alarm)
 

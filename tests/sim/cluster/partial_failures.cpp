@@ -1,4 +1,4 @@
-// Sites and nodes that fail in part: some requests, some probes, or for a few seconds (L2a, L5, L8, L9, L24).
+// Sites and nodes that fail in part: some requests, some probes, or for a few seconds (L5, L8, L9, L24).
 #include "tests/sim/cluster/pager.hpp"
 #include "tests/sim/cluster/web_pair.hpp"
 
@@ -10,15 +10,6 @@ namespace {
 
 const std::string east_web = "10.1.0.1:8080", west_web = "10.2.0.1:8080";
 const std::vector<Stands> three_nodes{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
-const std::string with_limit =
-    "application: {type: http, port: 8080, path: /healthz, max_failure_rate: 20%}\n";
-const std::string weighted_with_limit = "policy: weighted\n" + with_limit;
-
-void fail_share(World& world, const std::string& target, double share, std::uint64_t seed = 1) {
-    world.target(target).script = [random = Random(seed), share]() mutable {
-        return random.chance(share) ? saying::status(503) : Sight{};
-    };
-}
 
 /// Every third probe fails, so that no `fall` failures come in a row.
 void fail_every_third(World& world, const std::string& target) {
@@ -173,7 +164,8 @@ TEST_CASE("L5: a damped site returns when the other one struggles") {
 TEST_CASE("L9: a dead site that the brake keeps takes over no clients") {
     Drill s{sites_with(3, {"www", weighted},
                        "east: {addresses: [10.1.0.1], weight: 60}\nwest: {addresses: [10.2.0.1], weight: "
-                       "30}\neu: {addresses: [10.3.0.1], weight: 10}")};
+                       "30}\neu: {addresses: [10.3.0.1], weight: 10}",
+                       "brake: {within: 60s}\n")};
     s.runs(1min);
     s.target(east_web, saying::status(503));
     s.runs(5s);
@@ -196,7 +188,7 @@ TEST_CASE("L8: a site that has long been dead ranks behind one that has just fai
 }
 
 TEST_CASE("L22a: errors that both nodes see are not blamed on the network") {
-    WebPair s(ordered("east, west"));
+    WebPair s("policy: active_passive\napplication: {type: http, port: 8080, max_failure_rate: 100%}\n");
     s.world().target(east_web).script = [n = 0]() mutable {
         return ++n % 7 < 2 ? saying::status(503) : Sight{};
     };
@@ -204,95 +196,8 @@ TEST_CASE("L22a: errors that both nodes see are not blamed on the network") {
     s.target_for("ns1", east_web, saying::status(503));
     s.runs(40s);
     CHECK(s.alarm("ns2", "seen_differently") == "");
-    CHECK(mentions(s.alarm("ns2", "flaky_target"), "% of its recent probes"));
+    CHECK(mentions(s.alarm("ns2", "flaky_target"), " of its last 30 probes"));
     CHECK(mentions(s.alarm("ns2", "flaky_target"), "503"));
-}
-
-TEST_CASE("L2a: a site with errors leaves only with the key, and returns when they end") {
-    for (const bool has_key : {false, true}) {
-        Drill s{sites(2, {{"www", has_key ? weighted_with_limit : weighted}})};
-        s.runs(1min);
-        fail_every_third(s.world(), east_web);
-        s.runs(45s);
-        CHECK((s.answers("www") == "west") == has_key);
-        s.runs(5min);
-        CHECK((s.answers("www") == "west") == has_key);
-        CHECK(mentions(alarm_text(s, "endpoint_unfit"), "of its probes (max_failure_rate)") == has_key);
-        s.world().target(east_web).script = nullptr;
-        s.runs(1min);
-        CHECK(share_of_site(s.report(), 0) > 0);
-    }
-}
-
-TEST_CASE("L2a: one outage is no rate of failures") {
-    Drill s{sites(2, {{"www", weighted_with_limit}})};
-    s.runs(1min);
-    fail_for(s, east_web, 25s, 35s);
-    CHECK(share_of_site(s.report(), 0) > 0);
-}
-
-TEST_CASE("L2a: errors that follow the clients remove neither site") {
-    Drill s{sites(2, {{"www", weighted_with_limit}})};
-    s.runs(1min);
-    fail_every_third(s.world(), east_web);
-    s.runs(1min);
-    REQUIRE(s.answers("www") == "west");
-    fail_every_third(s.world(), west_web);
-    s.runs(1min);
-    CHECK(share_of_site(s.report(), 0) == doctest::Approx(0.5));
-    s.world().target(west_web).script = nullptr;
-    s.runs(8min);
-    CHECK(share_of_site(s.report(), 0) == doctest::Approx(0.5));
-    s.runs(3min);
-    CHECK(s.answers("www") == "west");
-}
-
-TEST_CASE("L2a: a removed site returns when its replacement dies") {
-    Drill s{sites(2, {{"www", weighted_with_limit}})};
-    s.runs(1min);
-    fail_every_third(s.world(), east_web);
-    s.runs(1min);
-    REQUIRE(s.answers("www") == "west");
-    s.target(west_web, saying::refused());
-    s.runs(8s);
-    CHECK(s.answers("www") == "east");
-}
-
-TEST_CASE("L2a: a target is removed only for a replacement that is checked and in rotation") {
-    const std::string east = "east: {addresses: [10.1.0.1]}\n";
-    for (const std::string west :
-         {"west: {addresses: [10.2.0.1], unchecked: true}", "west: {addresses: [10.2.0.1], weight: 0}"}) {
-        Drill s{sites_with(2, {"www", weighted_with_limit}, east + west)};
-        s.runs(1min);
-        fail_every_third(s.world(), east_web);
-        s.runs(3min);
-        CHECK(share_of_site(s.report(), 0) > 0);
-    }
-    Drill s{sites_with(1, {"www", weighted_with_limit}, "east: {addresses: [10.1.0.1, 10.1.0.2]}")};
-    s.runs(1min);
-    fail_every_third(s.world(), east_web);
-    s.runs(1min);
-    CHECK(s.count(Change::member_down) == 1);
-    CHECK(s.answers("www") == "east");
-}
-
-TEST_CASE("L2a: the key moves no service with a stateful tier") {
-    Drill s{sites(2, {{"www", weighted_with_limit + "stateful: db\n"}})};
-    s.runs(1min);
-    fail_every_third(s.world(), east_web);
-    s.runs(5min);
-    CHECK(s.count(Change::member_down) == 0);
-}
-
-TEST_CASE("L2a: in an hour with 5 % errors everywhere, the key removes no site") {
-    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
-        // With `fall: 3`, chance alone would take a site out now and then.
-        Drill s{sites(2, {{"www", weighted_with_limit}}, "defaults: {check: {fall: 10}}\n")};
-        fail_share(s.world(), east_web, 0.05, seed);
-        fail_share(s.world(), west_web, 0.05, seed + 100);
-        s.runs(1h);
-        CHECK(s.count(Change::member_down) == 0);
-    }
 }
 
 TEST_CASE("L25: a site without the Internet is reported once, by the node that has it") {

@@ -358,7 +358,7 @@ TEST_CASE("groups: services that spread leave a datacenter in one step") {
 TEST_CASE("groups, L9: where the brake keeps one of them, those that are fit stay with it") {
     // given: shop is fit in east and west alone
     const std::string nothing = "policy: weighted\napplication: web\non_all_down: nodata\n";
-    Drill s{shop_and_cart(3, nothing, nothing)};
+    Drill s{"brake: {within: 60s}\n" + shop_and_cart(3, nothing, nothing)};
     s.runs(1min);
     s.target("10.3.0.1:8080", saying::refused());
     s.runs(2min);

@@ -148,3 +148,48 @@ TEST_CASE("L6: addresses that rotate with every answer disturb nobody") {
     CHECK(s.moves("www", begun) == 0);
     CHECK(s.west().size() == 1);
 }
+
+TEST_CASE("L6: an address that has never passed needs no hold-down") {
+    AliasDrill s;
+    s.says({"10.2.0.1"});
+    s.runs(1min);
+    s.world().add("10.2.0.9:8080", "west").says = saying::refused();
+    s.says({"10.2.0.9"});
+    s.runs(1min);
+    REQUIRE(s.west() == Addresses{"10.2.0.1"});
+    s.target_works("10.2.0.9:8080");
+    s.runs(4s);
+    CHECK(s.west() == Addresses{"10.2.0.9"});
+}
+
+TEST_CASE("L6: a dead site leaves in time, although its alias returns other addresses each time") {
+    AliasDrill s(ordered("west, east"));
+    s.world().names[name].ttl = 0s;
+    int next = 1;
+    const auto rotate = [&](const std::optional<Sight>& says) {
+        const std::string address = "10.2.0." + std::to_string(next++);
+        s.world().add(address + ":8080", "west").says = says;
+        s.says({address.c_str()});
+    };
+    rotate(std::nullopt);
+    s.runs(1min);
+    REQUIRE(s.answers("www") == "west");
+    const Moment fault = s.target("10.2.0.1:8080", saying::nothing());
+    for (int n = 0; n < 12; ++n) {
+        rotate(saying::nothing());
+        s.runs(5s);
+    }
+    CHECK_FALSE(s.named("www", "west", fault + 9s));
+}
+
+TEST_CASE("L6: servers that are still booting do not count against `min_healthy`") {
+    AliasDrill s(weighted + "min_healthy: 50%\n");
+    s.says({"10.2.0.1"});
+    s.runs(1min);
+    const Moment scaled = s.now();
+    for (const char* booting : {"10.2.0.7:8080", "10.2.0.8:8080", "10.2.0.9:8080"})
+        s.world().add(booting, "west").says = saying::refused();
+    s.says({"10.2.0.1", "10.2.0.7", "10.2.0.8", "10.2.0.9"});
+    s.runs(2min);
+    CHECK(s.moves("www", scaled) == 0);
+}

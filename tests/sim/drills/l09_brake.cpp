@@ -6,6 +6,8 @@ using namespace fairway::sim;
 using namespace std::chrono_literals;
 
 namespace {
+const std::string for_a_minute = "brake: {within: 60s}\n";
+
 std::size_t named(const std::string& answer) {
     return static_cast<std::size_t>(std::ranges::count(answer, '+')) + 1;
 }
@@ -22,7 +24,7 @@ TEST_CASE("L9: two of three down: active/passive moves to the third at once") {
 }
 
 TEST_CASE("L9: two of three down: weighted withdraws one now, and one after 60 s") {
-    Drill s{sites(3, {{"www", weighted}})};
+    Drill s{sites(3, {{"www", weighted}}, for_a_minute)};
     s.runs(1min);
     auto fault = s.application("east", saying::refused());
     s.application("west", saying::refused());
@@ -64,7 +66,7 @@ TEST_CASE("L9: of two, one may go at once and the other is the last: then nothin
 }
 
 TEST_CASE("L9: of four, two go at once, the third waits its minute") {
-    Drill s{sites(4, {{"www", weighted}})};
+    Drill s{sites(4, {{"www", weighted}}, for_a_minute)};
     s.runs(1min);
     s.application("east", saying::refused());
     s.application("west", saying::refused());
@@ -77,7 +79,7 @@ TEST_CASE("L9: of four, two go at once, the third waits its minute") {
 
 TEST_CASE("L9, L20: a restart brakes whom the process before braked, and nobody else") {
     // given: four sites of which one was away and came back, and two that are out for long
-    Drill s{sites(4, {{"www", weighted}})};
+    Drill s{sites(4, {{"www", weighted}}, for_a_minute)};
     s.runs(1min);
     s.application("west", saying::refused());
     s.runs(2min);
@@ -101,7 +103,7 @@ TEST_CASE("L9, L20: a restart brakes whom the process before braked, and nobody 
 
 TEST_CASE("L9, L20: of those that went together, a restart keeps who was kept") {
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-        Drill s{sites(4, {{"www", weighted}}), seed};
+        Drill s{sites(4, {{"www", weighted}}, for_a_minute), seed};
         s.runs(1min);
         for (auto* site : {"west", "east", "eu"}) s.application(site, saying::refused());
         s.runs(10s);
@@ -113,5 +115,28 @@ TEST_CASE("L9, L20: of those that went together, a restart keeps who was kept") 
         CHECK(s.moves("www", killed) == 0);
         s.runs(1min);
         CHECK(s.answers("www") == "asia");
+    }
+}
+
+TEST_CASE("L9: by default the brake keeps no failing site") {
+    Drill s{sites(3, {{"www", weighted}})};
+    s.runs(1min);
+    s.application("east", saying::refused());
+    s.application("west", saying::refused());
+    s.runs(3s);
+    CHECK(s.answers("www") == "eu");
+}
+
+TEST_CASE("L9: while too many sites are out, one that has passed `rise` probes is used at once") {
+    for (const std::string policy : {"weighted", "round_robin"}) {
+        Drill s{sites(3, {{"www", "policy: " + policy + "\napplication: web\n"}})};
+        s.runs(1min);
+        for (const char* site : {"east", "west"}) s.application(site, saying::refused());
+        s.runs(2min);
+        for (const char* site : {"east", "west"}) s.application_works(site);
+        s.runs(12s);
+        CHECK(named(s.answers("www")) == 2);
+        s.runs(30s);
+        CHECK(named(s.answers("www")) == 3);
     }
 }

@@ -69,8 +69,10 @@ TEST_CASE("a dead member that every endpoint lists is named once") {
     CHECK(alarm_text(s, "dead_member") == "The store works, but has lost 1 member: 10.2.0.7:5432.");
 }
 
-TEST_CASE("a target that fails every third probe is a warning after five minutes, and stays in the answer") {
-    Drill s{four_addresses()};
+TEST_CASE(
+    "a target that fails every third probe is a warning after 30 s at the limit, if it stays in the answer") {
+    std::string file = four_addresses();
+    Drill s{file.insert(file.find("path: /healthz"), "max_failure_rate: 100%, ")};
     s.runs(30s);
     const auto flicker = [&](fairway::Duration time) {
         for (const Moment end = s.now() + time; s.now() < end;) {
@@ -80,13 +82,14 @@ TEST_CASE("a target that fails every third probe is a warning after five minutes
             while (s.report().members.front().passes < 2) s.runs(100ms);
         }
     };
-    flicker(3min);
+    flicker(40s);
     CHECK(alarm_text(s, "flaky_target") == "");
-    flicker(3min);
-    CHECK(alarm_text(s, "flaky_target").starts_with("The check web of 10.1.0.1:8080 in east has failed 3"));
+    flicker(1min);
+    CHECK(
+        alarm_text(s, "flaky_target").starts_with("The check web of 10.1.0.1:8080 in east has failed 10 of"));
     CHECK(alarm_text(s, "dead_address") == "");
     CHECK_FALSE(would_page(s));
-    s.runs(4min);
+    s.runs(6min);
     CHECK(s.report().alarms.empty());
 }
 

@@ -50,7 +50,8 @@ const std::vector<Omission> omitted_keys{
                              "zookeeper rabbitmq cassandra kafka"),
      "PostgreSQL is the only simulated store, and push the only report. tests/unit/policies covers the "
      "others."},
-    {{"checks.*.role=standby"}, "It is compared with the reported role as primary is."},
+    {{"checks.*.role=standby"},
+     "The judges expect clients at every healthy site. tests/sim/drills/l07_readers.cpp covers it."},
     {{"cluster.nodes.*.etcd_host"},
      "The loader turns it into the same location of a member as a node's url."},
     {{"cluster.nodes.*.role=full"}, "It is the default, which the simulated cluster does not write out."},

@@ -33,7 +33,7 @@ std::span<const Exception> exceptions() {
         {follows_primary, "No needless outage", "internals/rules.md", "Without a primary the answer stays"},
         {approval, "No needless outage", "configuration.md", "whether the service fails over automatically, or waits for `fairwayctl approve`."},
         {hooks_run, "No needless outage", "internals/rules.md", "No hook starts while its step has a blocker that no operator has accepted."},
-        {brake, "No needless outage", "internals/rules.md", "Fairway automatically takes at most half of a service's endpoints out of rotation."},
+        {brake, "No needless outage", "internals/rules.md", "failing ones fill the remaining places"},
         {group_held, "No needless outage", "traffic.md", "If no datacenter is eligible for all services, none fails over"},
         {self_doubt, "No needless outage", "internals/rules.md", "when most targets time out at once, Fairway suspects its own network and marks nothing down."},
         {unchecked, "No needless outage", "configuration.md", "It is returned as long as its endpoint is in rotation."},

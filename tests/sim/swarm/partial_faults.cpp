@@ -1,5 +1,5 @@
-// Two faults that are the only event of their world, each with its judge: one node fails again and again, and
-// the last sites that run fail half of their requests.
+// Faults that are the only event of their world, each with its judge: one node fails again and again, the
+// last sites that run fail half of their requests, or one site does.
 #include "tests/sim/swarm/trial.hpp"
 
 #include <algorithm>
@@ -118,10 +118,48 @@ void overload_survivors(Happening& h) {
             });
 }
 
+/// Errors: no client is sent to the site with errors while it may use a checked site without them.
+void judge_site_with_errors(const Subject& s, std::size_t faulty) {
+    const Model& model = s.engine.model();
+    const auto has_runbook = [](const Service& one) { return one.follows_primary() || !one.hooks.empty(); };
+    const auto is_replacement = [&](const Endpoint& endpoint) {
+        const auto e = static_cast<EndpointIndex>(&endpoint - s.service.endpoints.data());
+        return endpoint.datacenter != faulty && endpoint.weight > 0 && includes(s.service.policy, e) &&
+               s.drawn.places[endpoint.datacenter].checked && s.served.sites[endpoint.datacenter];
+    };
+    const bool is_turned_off = s.stage.setup.checks.find("max_failure_rate") != std::string::npos;
+    if (is_turned_off || model.rules.min_datacenters > 1 || model.brake.is_set || !is_left_to_ranking(s) ||
+        !s.drawn.places[faulty].checked || std::ranges::any_of(model.services, has_runbook) ||
+        std::ranges::none_of(s.service.endpoints, is_replacement))
+        return;
+    ++s.stage.counts["Errors: one site fails half of its requests"];
+    if (s.served.sites[faulty])
+        s.stage.violated("Errors", s.answers() + ", although one of them fails half of its requests");
+}
+
+void fail_at_random(Happening& h) {
+    Stage& stage = h.stage;
+    const std::vector<std::string> targets = application_targets(stage.setup, h.site);
+    // Each node draws its own results, and remembers them for 30 probes. Their alarm ends five minutes later.
+    stage.hold(stage.views_differ, h.event.lasts + 30 * stage.setup.timing.interval + 5min);
+    for (Duration at{}; at < h.event.lasts; at += 200ms)
+        stage.after(at, [&stage, targets, fails = h.random.chance(0.5)] {
+            for (const std::string& name : targets)
+                stage.target(name).says = fails ? std::optional(saying::status(503)) : std::nullopt;
+            stage.changed = stage.disturbed = stage.now();
+        });
+    watch_answers(stage, 3min, h.event.lasts,
+                  [site = h.site](const Subject& s) { judge_site_with_errors(s, site); });
+    h.fault("every application in " + h.site_name() + " fails half of its requests", [&stage, targets] {
+        for (const std::string& name : targets) stage.target(name).says.reset();
+    });
+}
+
 } // namespace
 
 void fail_in_part(Happening& h) {
     if (h.event.kind == Kind::faulty_node) fail_node_repeatedly(h);
+    else if (h.event.kind == Kind::random_errors) fail_at_random(h);
     else overload_survivors(h);
 }
 

@@ -213,6 +213,9 @@ class ScheduleDraw {
         add(status_reading, lasts + 120s, lasts + 120s);
     }
 
+    /// The only fault is that the applications of one site fail some of their requests.
+    void errors() { add(random_errors, 25s, 30s).lasts = 6min; }
+
     void somebody_is_on_call() { add(on_call, 0s, 0s).at = 1s; }
 
     /// The servers of an application restart one after the other, before or among the other events.
@@ -276,7 +279,8 @@ Schedule draw(const Script& script) {
         shared_database,
         interruption,
         flapping_links,
-        overrides
+        overrides,
+        errors
     };
     using enum Theme;
     Theme theme = script.cluster
@@ -293,9 +297,11 @@ Schedule draw(const Script& script) {
     if (script.seed % 12 == 4) theme = flapping_links;
     if (script.seed % 12 == 9) theme = overrides;
     if (script.cluster && script.seed % 6 == 5) theme = different_views;
-    const bool runbook = random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook ||
-                         (theme == overrides ? script.seed % 36 != 9 : theme >= standby_site_isolated) ||
-                         (script.pair && theme != different_views && random.chance(0.6));
+    if (script.seed % 24 == 3) theme = errors;
+    const bool runbook =
+        theme != errors && (random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook ||
+                            (theme == overrides ? script.seed % 36 != 9 : theme >= standby_site_isolated) ||
+                            (script.pair && theme != different_views && random.chance(0.6)));
     Schedule s{
         draw_setup(random.fork(), {script.cluster, script.cluster && theme == steady, runbook, script.without,
                                    script.pair, theme == shared_database, theme == flapping_links})};
@@ -315,6 +321,7 @@ Schedule draw(const Script& script) {
     case interruption: events.short_interruption(); break;
     case flapping_links: events.flapping_links(); break;
     case overrides: events.overrides(); break;
+    case errors: events.errors(); break;
     }
     if (script.pair && theme != standby_site_isolated && theme < interruption && theme != different_views &&
         random.chance(0.3))

@@ -21,7 +21,7 @@ enum class Kind {
     // Nodes that see differently for a long time (different_views.cpp)
     blocked_path, broken_check, packet_loss, sole_broken_check, sole_partition,
     // Faults that have a judge of their own (partial_faults.cpp)
-    faulty_node, struggling_survivors,
+    faulty_node, struggling_survivors, random_errors,
     // Routine work (routine.cpp)
     restart, upgrade, reload, change_check, add_service, rename, add_node, remove_node, remove_service,
     // Commands (commands.cpp)

@@ -367,10 +367,14 @@ void draw_checks(Random r, Setup& s) {
                 .fall = one_of(r, {2U, 3U}),
                 .rise = one_of(r, {2U, 3U, 5U})};
     const CheckTiming& t = s.timing;
-    const std::string timing =
-        "interval: " + fairway::to_string(t.interval) + ", timeout: " + fairway::to_string(t.timeout) +
-        ", retest: " + fairway::to_string(t.retest) + ", hold_down: " + fairway::to_string(t.hold_down) +
-        ", fall: " + std::to_string(t.fall) + ", rise: " + std::to_string(t.rise);
+    // Probes overlap only if the file omits these keys (L2b).
+    const bool has_defaults = t.time_to_fall() == CheckTiming{}.time_to_fall();
+    const std::string tolerances = ", timeout: " + fairway::to_string(t.timeout) +
+                                   ", retest: " + fairway::to_string(t.retest) +
+                                   ", fall: " + std::to_string(t.fall);
+    const std::string timing = "interval: " + fairway::to_string(t.interval) +
+                               ", hold_down: " + fairway::to_string(t.hold_down) +
+                               ", rise: " + std::to_string(t.rise) + (has_defaults ? "" : tolerances);
     s.sections += "defaults: {check: {" + timing + "}" + maybe(r, 0.3, ", ttl: {min: 5s, max: 10s}") + "}\n";
     const std::string postgres = "type: postgres, port: 5432, user: fairway, dbname: postgres";
     Texts tokens;
@@ -382,7 +386,7 @@ void draw_checks(Random r, Setup& s) {
                joined(tokens) + "}}\n  db: {" + postgres + ", max_lag: 10s}\n  shard: {" + postgres +
                ", max_lag: 10s}\n  leader: {" + postgres + ", role: primary}\n  replica: {" + postgres +
                ", max_lag: 10s, role: any}\n";
-    if (r.chance(0.3)) s.checks.insert(s.checks.find("path: /healthz"), "max_failure_rate: 20%, ");
+    if (r.chance(0.3)) s.checks.insert(s.checks.find("path: /healthz"), "max_failure_rate: 100%, ");
     s.checks +=
         "  plain: {" + postgres + ", role: any, require: " + word(r, {"any", "majority", "all"}) + "}\n";
 }

@@ -50,12 +50,15 @@ TEST_CASE("the default superuser of Cassandra gets a warning") {
                       "at QUORUM"));
 }
 
-TEST_CASE("`max_failure_rate` beside a stateful tier gets a warning") {
+TEST_CASE("`max_failure_rate` beside hooks gets a warning, and none beside a store") {
     const std::string keys =
         "    policy: weighted\n    application: {type: http, max_failure_rate: 20%}\n" + two_sites;
     const std::string store = "    consistency: eventual\n    stateful: {type: redis, role: any}\n";
-    CHECK(warns(service(keys + store), "does not apply to shop.gtm.example.com"));
-    CHECK_FALSE(warns(service(keys), "does not apply"));
+    const std::string hooked =
+        "    policy: active_passive\n    application: {type: http, max_failure_rate: 20%}\n"
+        "    hooks: {after_failover: {exec: [/bin/true]}}\n";
+    CHECK(warns(service(hooked + two_sites), "has no effect on shop.gtm.example.com"));
+    CHECK_FALSE(warns(service(keys + store), "has no effect"));
 }
 
 TEST_CASE("an endpoint that replaces the targets of its template gets a warning") {

@@ -263,3 +263,63 @@ TEST_CASE("2,000 members of one silent address each time out three times within 
     s.loop.advance(7s);
     CHECK(std::ranges::count(s.seen, Reason::timeout_first_byte, &Observation::reason) == 3 * 2000);
 }
+
+namespace {
+
+std::vector<Observation> results_since(const Scene& s, std::size_t first) {
+    std::vector<Observation> results(s.seen.begin() + static_cast<std::ptrdiff_t>(first), s.seen.end());
+    std::erase_if(results, [](const Observation& o) { return o.late; });
+    return results;
+}
+
+} // namespace
+
+TEST_CASE("probes start beside a late one, at most three at a time, and each has its whole timeout") {
+    for (const Detection detection : {Detection::fixed, Detection::compared, Detection::overlapping}) {
+        Scene s;
+        s.start();
+        s.monitor->set_detection(detection);
+        s.loop.advance(9s);
+        const std::size_t before = s.seen.size();
+        s.takes = 1h;
+        s.loop.advance(1min);
+        const auto results = results_since(s, before);
+        const bool overlaps = detection == Detection::overlapping;
+        CHECK(s.seen[before].late == (detection != Detection::fixed));
+        CHECK(results[2].ended - results[0].begun == (overlaps ? 3000ms : 6500ms));
+        CHECK(s.most_open == (overlaps ? 3 : 1));
+        for (const Observation& o : results) CHECK(o.ended - o.begun == 2s);
+    }
+}
+
+TEST_CASE("a result that a later pass has overtaken is marked, and causes no retest") {
+    Scene s;
+    s.start();
+    s.monitor->set_detection(Detection::overlapping);
+    s.loop.advance(9s);
+    const std::size_t before = s.seen.size();
+    s.takes = 1h;
+    while (s.open == 0) s.loop.advance(10ms);
+    s.takes = 0s;
+    s.loop.advance(3s);
+    const auto results = results_since(s, before);
+    REQUIRE(results.size() == 3);
+    CHECK(results[0].outcome == Outcome::pass);
+    CHECK(results[1].outcome == Outcome::fail);
+    CHECK(results[1].overtaken);
+    CHECK(results[2].begun == results[1].ended);
+}
+
+TEST_CASE("no probe starts beside a late one without room for it") {
+    Scene s;
+    const std::function<bool()> never = [] { return false; };
+    s.monitor = std::make_unique<Monitor>(
+        s.loop, 1, s.check, [&](Reason& silence) { return s.look(silence); }, [](const Observation&) {}, 0s,
+        Admission{.has_room = &never});
+    s.monitor->set_detection(Detection::overlapping);
+    s.loop.advance(9s);
+    s.takes = 1h;
+    s.loop.advance(1min);
+    CHECK(s.most_open == 1);
+    s.monitor.reset();
+}

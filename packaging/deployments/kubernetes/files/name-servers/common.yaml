@@ -41,7 +41,6 @@ checks:
     type: http
     port: 80
     path: /healthz
-    max_failure_rate: 20%
 services:
   shop.gtm.example.com:
     policy: weighted
