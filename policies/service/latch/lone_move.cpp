@@ -40,6 +40,21 @@ bool group_is_reached(const ServiceContext& c, EndpointIndex e) {
     return reached;
 }
 
+/// A probe that is lost beside one that passes begins no row of failures, so only the count shows it (L2b).
+bool struggles_for_remote_node(const ServiceContext& c, const MemberState& m) {
+    const NodeSet home = c.votes->nodes_in(m.spec.datacenter);
+    const auto& casts = poll_on(c, m).casts;
+    for (NodeIndex n = 0; n < casts.size(); ++n)
+        if ((home & only(n)) == 0 && casts[n].evidence->struggles) return true;
+    return false;
+}
+
+/// It passes now and then, and has failed more than half as many probes as its limit.
+bool is_on_lossy_path(const MemberState& m, Instant now) {
+    return m.spec.detection != Detection::fixed && m.health.last_pass > now - stable_after &&
+           2 * m.health.count.value() > failure_limit(*m.spec.check);
+}
+
 } // namespace
 
 bool is_stateless_in_pair(const ServiceContext& c) {
@@ -70,7 +85,8 @@ bool only_remote_node_fails(const ServiceContext& c, EndpointIndex e) {
         const auto fails_remotely = [&](const MemberState& m) {
             const bool counts = m.health.verdict() == Readiness::unready || poll_on(c, m).partitioned != 0;
             const Dispute& dispute = m.health.dispute();
-            const bool is_over = dispute.calm_since && c.now.mono - *dispute.calm_since >= stable_after;
+            const bool is_over = dispute.calm_since && c.now.mono - *dispute.calm_since >= stable_after &&
+                                 !struggles_for_remote_node(c, m);
             return counts && (dispute.passing & home) != 0 && !dispute.kept && !is_over;
         };
         const auto is_excused = [&](const MemberState& m) { return poll_on(c, m).partitioned != 0; };
@@ -85,7 +101,8 @@ bool only_remote_node_fails(const ServiceContext& c, EndpointIndex e) {
 
 bool blames_link(const ServiceState& s, const ServiceContext& c, EndpointIndex to, Notes& notes) {
     if (!is_stateless_in_pair(c) || !only_remote_node_fails(c, *s.latch.active)) return false;
-    if (only_remote_node_fails(c, to)) return true;
+    const auto struggles = [&](const MemberState& m) { return struggles_for_remote_node(c, m); };
+    if (only_remote_node_fails(c, to) || any_target_of_group(c, to, struggles)) return true;
     const auto linked = linked_since(*c.votes);
     if (!linked || !c.votes->online_since_loss || c.now.mono >= *linked + stable_after) return false;
     // A failure that began in the partition counts once the link is stable.
@@ -116,6 +133,7 @@ bool may_undo_lone_move(const ServiceState& s, const ServiceContext& c, Notes& n
     const bool stumbles = any_target_of_group(c, agreed, [&](const MemberState& m) {
         const Run& own = m.health.works;
         if (own.passes > 0) since = std::max(since, own.begin);
+        if (is_on_lossy_path(m, c.now.mono)) since = c.now.mono;
         return own.fails > 0 && own.fails < m.spec.check->timing.fall;
     });
     if (stumbles) return false;

@@ -52,6 +52,33 @@ TEST_CASE("L30: a node does not return over a link that keeps failing") {
     CHECK(s.both() == "east");
 }
 
+TEST_CASE("L30: a node does not return over a path that loses single probes") {
+    int returns = 0;
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        WebPair s(by_hand, seed);
+        Random random(seed);
+        const auto lose_probes = [&](Duration length) {
+            for (Duration done{}; done < length; done += 250ms) {
+                for (const auto& [node, target] :
+                     {std::pair("ns1", WebPair::west), std::pair("ns2", WebPair::east)})
+                    if (random.chance(0.4)) s.target_for(node, target, saying::nothing());
+                    else s.target_works_for(node, target);
+                s.runs(250ms);
+            }
+        };
+        s.cut_streams();
+        lose_probes(1min);
+        if (s.answers("ns2", "www") != "west") continue;
+        s.answered = [&](const std::string& node, auto&, const std::string& answer) {
+            returns += node == "ns2" && answer == "east" ? 1 : 0;
+        };
+        s.mend_streams();
+        lose_probes(40s);
+        s.answered = {};
+    }
+    CHECK(returns == 0);
+}
+
 TEST_CASE("L30: a node that has lost its references adopts the move of its peer") {
     WebPair s(by_hand);
     s.world().site("east").uplink = false;
