@@ -74,12 +74,9 @@ namespace {
 /// (ares_getaddrinfo.c, next_dns_lookup), 1.27 and newer only by the flag (ares_search_eligible). A final dot
 /// would do as well, but the names in /etc/hosts have none, and c-ares compares text.
 int take_as_they_are(ares_options& o) {
-    o.flags = ARES_FLAG_NOSEARCH;
-#ifdef ARES_OPT_QUERY_CACHE
-    o.flags |= ARES_FLAG_EDNS; // what versions that know that option do unless flags are given
-#endif
+    o.flags |= ARES_FLAG_NOSEARCH;
     o.ndomains = 0;
-    return ARES_OPT_FLAGS | ARES_OPT_DOMAINS;
+    return ARES_OPT_DOMAINS;
 }
 
 /// From 1.31 on c-ares keeps answers itself unless it is told not to, an empty one for up to an hour
@@ -106,7 +103,9 @@ Resolver::Impl::Impl(Loop& l, Names names) : loop(l) {
                                                (writable ? Loop::writable : Loop::none));
     };
     o.sock_state_cb_data = this;
-    int given = ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_SOCK_STATE_CB | keep_no_answers(o);
+    o.flags = ARES_FLAG_EDNS; // Without it, Consul returns three instances and does not set TC.
+    int given =
+        ARES_OPT_FLAGS | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_SOCK_STATE_CB | keep_no_answers(o);
     if (names == Names::absolute) given |= take_as_they_are(o);
     const int status = ares_init_options(&channel, &o, given);
     if (status != ARES_SUCCESS) throw std::runtime_error(std::string("c-ares: ") + ares_strerror(status));
