@@ -289,6 +289,7 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
     std::vector<std::string> without_standby;
     if (set.kind < Override::Kind::force_up && o.kind != Override::Kind::partial_drain)
         for (const ServiceIndex s : in_scope(o.scope)) {
+            if (o.kind == Override::Kind::maintenance && model->services[s].endpoints.size() == 1) continue;
             if (auto loss = takes_last(services[s], context(s, now), o.scope))
                 losses.push_back(std::move(*loss));
             else if (takes_last_standby(services[s], context(s, now), o.scope))
@@ -454,11 +455,16 @@ void Engine::State::review_freezes(Effects& out, Now now) {
 /// Maintenance quiets: what happens to something that is being worked on is told, and nobody is called.
 void Engine::State::quiet_maintenance(Effects& out, Now now) const {
     for (Transition& t : out.transitions) {
-        if (t.severity == Severity::info || t.datacenter.empty() || !expected(t.change)) continue;
+        const bool is_outage = t.change == Change::all_down;
+        if (t.severity == Severity::info || (!is_outage && (t.datacenter.empty() || !expected(t.change))))
+            continue;
         const auto index = model->find_titled(t.service);
         const Place place = index ? place_of(*model, model->services[*index], t.service, t.datacenter)
                                   : Place{"", t.datacenter, {}};
-        if (!maintained(overrides, place, now.wall)) continue;
+        const bool is_planned = is_outage ? index && !services[*index].outage.all_excluded &&
+                                                maintenance_of_only_site(context(*index, now))
+                                          : maintained(overrides, place, now.wall) != nullptr;
+        if (!is_planned) continue;
         t.severity = Severity::info;
         t.reason = "Under maintenance: " + as_sentence(t.reason);
     }

@@ -105,6 +105,16 @@ class Alarms {
 
     /// The fault of a site that an operator has taken out of rotation stays a fact, but pages nobody.
     void mute(Alarm& a) const {
+        const bool is_failure = is_of_class(a, alarm_class::outage) || a.id == AlarmId::endpoint_unfit;
+        if (const Override* o =
+                is_failure && a.id != AlarmId::all_excluded ? maintenance_of_only_site(c_) : nullptr;
+            o && !is_of_class(a, alarm_class::never_muted)) {
+            a.severity = Severity::info;
+            a.planned = true;
+            a.harms_clients = false;
+            a.muted_by = o->id;
+            return;
+        }
         if (a.harms_clients || is_of_class(a, alarm_class::never_muted)) return;
         const auto e = a.id == AlarmId::endpoint_unfit ? c_.endpoint_in(a.datacenter) : std::nullopt;
         if (const Override* o = e ? ruling_override(c_, *e) : nullptr; excludes(o)) {

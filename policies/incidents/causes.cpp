@@ -185,6 +185,17 @@ bool Grouping::taken_out_before(const std::string& datacenter, Instant down) con
     });
 }
 
+/// The maintenance of the whole datacenter that had begun when its name server was lost.
+Incident* Grouping::maintenance_before(const std::string& datacenter, Instant lost) {
+    const auto o = std::ranges::find_if(r_.overrides, [&](const Override& one) {
+        return one.kind == Override::Kind::maintenance && one.scope == Scope{"", datacenter} &&
+               is_work_since(one, lost, r_.at);
+    });
+    return datacenter.empty() || o == r_.overrides.end()
+               ? nullptr
+               : &act(static_cast<std::size_t>(o - r_.overrides.begin()));
+}
+
 Incident& Grouping::site(const std::string& datacenter, const DeadSite& dead) {
     Incident*& known = sites_[&dead];
     if (known) return *known;

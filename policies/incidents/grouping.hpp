@@ -48,6 +48,7 @@ class Grouping {
     Incident& act(std::size_t index);
     Incident* act_on(const EndpointReport& e);
     bool was_emptied_before(const std::string& datacenter, Instant down) const;
+    Incident* maintenance_before(const std::string& datacenter, Instant lost);
     bool taken_out_before(const std::string& datacenter, Instant down) const;
     Incident& site(const std::string& datacenter, const DeadSite& dead);
     static std::string state_of(const MemberReport& m, const std::string& since);

@@ -49,6 +49,8 @@ Incident& Grouping::cause_beside_services(const Alarm& a) {
     const std::string home = with_node ? datacenter_of_node(a.subject) : "";
     if (const auto dead = dead_.find(home); dead != dead_.end() && taken_out_before(home, dead->second.since))
         return site(home, dead->second);
+    if (Incident* work = a.severity < Severity::critical ? maintenance_before(home, a.since) : nullptr)
+        return *work;
     if (const auto primary = unreadable_.find(a.datacenter);
         a.id == AlarmId::unreadable && primary != unreadable_.end())
         return *primary->second;

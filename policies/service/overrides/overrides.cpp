@@ -60,7 +60,8 @@ std::string deed(const Override& o, const std::string& what, WallTime now) {
 
 Place place_of(const Model& model, const Service& service, std::string_view name,
                std::string_view datacenter) {
-    return {name, datacenter, service.tags, service.group ? &model.groups[*service.group] : nullptr};
+    return {name, datacenter, service.tags, service.group ? &model.groups[*service.group] : nullptr,
+            service.endpoints.size() == 1};
 }
 
 bool covers(const Scope& scope, const Place& place, bool alone) {
@@ -90,16 +91,18 @@ const Override* ruling(std::span<const Override> overrides, const Place& place, 
     const Override* found = nullptr;
     for (const Override& o : overrides)
         if (o.kind < Override::Kind::freeze && o.expires > now && !o.rests &&
+            !(o.kind == Override::Kind::maintenance && place.is_only_site) &&
             covers(o.scope, place, o.kind == Override::Kind::force_up) && // its health is its own
             (!found || stronger(o, *found)))
             found = &o;
     return found;
 }
 
-bool maintained(std::span<const Override> overrides, const Place& place, WallTime now) {
-    return std::ranges::any_of(overrides, [&](const Override& o) {
+const Override* maintained(std::span<const Override> overrides, const Place& place, WallTime now) {
+    const auto found = std::ranges::find_if(overrides, [&](const Override& o) {
         return o.kind == Override::Kind::maintenance && o.expires > now && covers(o.scope, place);
     });
+    return found == overrides.end() ? nullptr : &*found;
 }
 
 const Override* freezing(std::span<const Override> overrides, const Place& place, WallTime now) {

@@ -15,6 +15,7 @@ struct Place {
     std::string_view datacenter;
     std::span<const std::string> tags; ///< of the service
     const Group* group = nullptr;      ///< that it moves with: what takes one of them out takes all
+    bool is_only_site = false;         ///< of the service, so a maintenance does not take it out
 };
 
 /// "root has drained it until 05:11 UTC (new switches)." `what` stands for what it is about.
@@ -40,7 +41,7 @@ const Override* ruling(std::span<const Override> overrides, const Place& place, 
 inline bool excludes(const Override* o) { return o && o->kind != Override::Kind::force_up; }
 
 /// The place is under maintenance, whatever else rules it: what is said of it is no news.
-bool maintained(std::span<const Override> overrides, const Place& place, WallTime now);
+const Override* maintained(std::span<const Override> overrides, const Place& place, WallTime now);
 
 /// The freeze that holds a service's answer, or that of one it moves with; null: none does.
 const Override* freezing(std::span<const Override> overrides, const Place& place, WallTime now);

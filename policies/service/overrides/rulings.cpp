@@ -23,6 +23,12 @@ const Override* ruling_override(const ServiceContext& c, EndpointIndex e) {
     return ruling(c.overrides, place_of(c.model, c.service, name, c.datacenter(e)), c.now.wall);
 }
 
+const Override* maintenance_of_only_site(const ServiceContext& c) {
+    if (c.overrides.empty() || c.service.endpoints.size() != 1) return nullptr;
+    const std::string name = title_for_overrides(c);
+    return maintained(c.overrides, place_of(c.model, c.service, name, c.datacenter(0)), c.now.wall);
+}
+
 const Override* freezing_override(const ServiceContext& c) {
     if (c.overrides.empty()) return nullptr;
     return freezing(c.overrides, place_of(c.model, c.service, title_for_overrides(c)), c.now.wall);

@@ -294,3 +294,14 @@ TEST_CASE("L2a: a target is removed only for a replacement that is checked and c
     s.runs(1min);
     CHECK(s.addresses("www", "east") == std::vector<std::string>{"10.1.0.2"});
 }
+
+TEST_CASE("L19: a name server that is stopped during the maintenance of its datacenter pages nobody") {
+    Estate s(false);
+    const policies::SetOverride work{
+        .scope = {"", "east"}, .reason = "power", .lasts = 1h, .kind = policies::Override::Kind::maintenance};
+    REQUIRE(s.command("ns2", work).accepted);
+    s.pager.runs(10s);
+    s.power_off("ns1");
+    s.pager.runs(15min);
+    CHECK_MESSAGE(s.pager.take() == "", s.pager.log());
+}

@@ -79,3 +79,20 @@ TEST_CASE("L1: for readers, `max_lag` limits what a standby has applied") {
     s.runs(30s);
     CHECK(s.answers("reads") == "eu");
 }
+
+TEST_CASE("L19: the only site of a service keeps its answer under maintenance, and its failure is planned") {
+    Drill s{sites(1, {{"www", weighted}})};
+    s.runs(1min);
+    const policies::SetOverride work{.scope = {"", "east"},
+                                     .reason = "power",
+                                     .lasts = 10min,
+                                     .kind = policies::Override::Kind::maintenance};
+    REQUIRE(s.command(work).accepted);
+    const Moment began = s.application("east", saying::refused());
+    s.runs(5min);
+    CHECK(s.answers("www") == "east");
+    CHECK_FALSE(s.critical("www", began));
+    CHECK_FALSE(has_alarm_for(s, "www"));
+    s.runs(6min);
+    CHECK(s.alarm("all_down"));
+}
