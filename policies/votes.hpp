@@ -44,7 +44,7 @@ struct VoteEvidence {
     ProbeFailure failure{};
     Breadth breadth = Breadth::single;
     bool overruled = false; ///< The node keeps the opposite verdict, which its peer has left behind.
-    /// The target fails too many probes: against it, that is the reason, and for it, a reservation (L2a).
+    /// The failure count of the target is too high for this node, whichever way it votes (L2a).
     bool struggles = false;
     bool operator==(const VoteEvidence&) const = default;
 };

@@ -38,7 +38,7 @@ bool is_answer_in_doubt(const Turn& t, const AnswerPlan& plan) {
     });
 }
 
-/// The answer is about to change, and a restart or a release often goes on to the next server.
+/// The answer is about to change, and a restart or a release often continues on the next server.
 bool awaits_return(const Turn& t) {
     const auto is_in_hold_down = [](const MemberState& m) {
         const Run& run = m.health.works;

@@ -6,8 +6,7 @@
 
 namespace fairway::policies {
 
-/// After errors have followed the clients to another site, the count removes the target for this long no
-/// more.
+/// After errors have followed the clients, the count does not remove the target again for this long.
 inline constexpr Duration failure_limit_rests = 10min;
 
 /// What the sites that a target's clients may use show to this node.
