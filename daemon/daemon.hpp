@@ -3,7 +3,7 @@
 #pragma once
 
 #include "daemon/hooks/helper.hpp"
-#include "daemon/loader.hpp"
+#include "daemon/lifecycle/loader.hpp"
 #include "daemon/store/storage.hpp"
 #include "daemon/upgrade/inherited.hpp"
 #include "daemon/upgrade/successor.hpp"

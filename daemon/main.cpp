@@ -9,7 +9,7 @@
 #include "daemon/cluster/node_certificate.hpp"
 #include "daemon/daemon.hpp"
 #include "daemon/files/remote_files.hpp"
-#include "daemon/first_configuration.hpp"
+#include "daemon/lifecycle/first_configuration.hpp"
 
 #include <CLI/CLI.hpp>
 

@@ -18,8 +18,8 @@ json_lib = static_library('json',
 json_dep = declare_dependency(link_with: json_lib, dependencies: [policies_dep, config_load_dep])
 
 # The parts of the daemon that the simulator runs.
-controller_lib = static_library('controller', 'controller.cpp', 'incident_steps.cpp', 'publisher.cpp', 'alerts/alarm_ledger.cpp',
-  'controller_alarms.cpp', 'controller_drill.cpp', 'controller_store.cpp',
+controller_lib = static_library('controller', 'controller/controller.cpp', 'controller/incident_steps.cpp', 'controller/publisher.cpp', 'alerts/alarm_ledger.cpp',
+  'controller/controller_alarms.cpp', 'controller/controller_drill.cpp', 'controller/controller_store.cpp',
   'cluster/messages.cpp', 'cluster/peers.cpp', 'cluster/runbook_right.cpp', 'cluster/shared_records.cpp', 'cluster/shared_text.cpp',
   dependencies: [async_dep, json_dep])
 controller_dep = declare_dependency(link_with: controller_lib, dependencies: [async_dep, json_dep])
@@ -28,35 +28,33 @@ subdir('client')
 
 systemd_dep = dependency('libsystemd', include_type: 'system', required: false)
 
-# Each foreign library is included by one source.
-page_assets = custom_target('assets.cpp', output: 'assets.cpp', capture: true,
-  input: ['page/style.css', 'page/live.js', 'page/icon.svg'],
-  command: [find_program('python3'), '-B', files('page/embed.py'), 'style_css=@INPUT0@', 'live_js=@INPUT1@', 'icon_svg=@INPUT2@'])
+subdir('page')
+subdir('report')
+subdir('store')
 
-daemon_lib = static_library('daemon', page_assets,
-  'daemon.cpp', 'answer_counts.cpp', 'recent_clients.cpp', 'dns_front.cpp', 'first_configuration.cpp', 'handover.cpp', 'loader.cpp', 'own_alarms.cpp', 'recorder.cpp',
-  'alerts/alerts.cpp', 'alerts/alertmanager.cpp', 'alerts/incident_message.cpp', 'alerts/sender.cpp',
-  'alerts/webhook.cpp',
-  'base/descriptors.cpp', 'base/first_process.cpp', 'base/memory.cpp', 'base/notify.cpp', 'base/refusals.cpp', 'base/sockets.cpp',
+# Each foreign library is included by one source.
+daemon_lib = static_library('daemon', page_assets, page_sources, report_sources, store_sources,
+  'daemon.cpp',
+  'alerts/alertmanager.cpp', 'alerts/alerts.cpp', 'alerts/delivery.cpp', 'alerts/incident_message.cpp', 'alerts/muted_routes.cpp',
+  'alerts/sender.cpp', 'alerts/test_page.cpp', 'alerts/webhook.cpp',
+  'base/descriptors.cpp', 'base/first_process.cpp', 'base/memory.cpp', 'base/notify.cpp', 'base/refusals.cpp', 'base/replace_file.cpp',
+  'base/sockets.cpp',
+  'cluster/etcd.cpp', 'cluster/neighbours.cpp', 'cluster/tls_streams.cpp',
+  'controller/evidence_log.cpp', 'controller/operators.cpp', 'controller/own_alarms.cpp', 'controller/recorder.cpp',
   'files/file_watch.cpp', 'files/prospect.cpp', 'files/served.cpp',
   'hooks/child.cpp', 'hooks/helper.cpp', 'hooks/helper_messages.cpp', 'hooks/journal.cpp', 'hooks/link.cpp',
-  'http/control_api.cpp', 'http/routes.cpp', 'http/events.cpp', 'http/guests.cpp', 'http/history.cpp', 'http/hosts.cpp',
-  'http/idempotency.cpp', 'http/latency_routes.cpp', 'http/listeners.cpp', 'http/preview_routes.cpp', 'http/pages.cpp', 'http/push_routes.cpp',
-  'http/remote_control.cpp', 'http/response_queue.cpp', 'http/server.cpp', 'http/status_routes.cpp', 'http/zone_routes.cpp',
+  'http/control_api.cpp', 'http/events.cpp', 'http/external_dns.cpp', 'http/guests.cpp', 'http/history.cpp', 'http/hosts.cpp',
+  'http/idempotency.cpp', 'http/latency_routes.cpp', 'http/listeners.cpp', 'http/pages.cpp', 'http/preview_routes.cpp',
+  'http/push_routes.cpp', 'http/remote_control.cpp', 'http/report_routes.cpp', 'http/response_queue.cpp', 'http/routes.cpp',
+  'http/server.cpp', 'http/status_routes.cpp', 'http/test_page_route.cpp', 'http/zone_routes.cpp',
   'json/explained.cpp', 'json/requests.cpp', 'json/state_words.cpp',
-  'log/log.cpp', 'metrics.cpp', 'metrics_report.cpp', 'metrics_process.cpp', 'metrics_vitals.cpp', 'report/newest_report.cpp', 'report/strangers.cpp',
-  'page/html.cpp', 'page/incidents.cpp', 'page/overview.cpp', 'page/service.cpp', 'page/watched.cpp',
-  'store/carried_counters.cpp', 'store/journal_db.cpp', 'store/journal_reader.cpp', 'store/learner.cpp', 'store/sqlite.cpp', 'store/state_db.cpp',
-  'store/storage.cpp',
-  'upgrade/inherited.cpp', 'upgrade/link.cpp', 'upgrade/running_status.cpp', 'upgrade/successor.cpp', 'upgrade/takeover.cpp', 'page/sites.cpp',
-  'page/switch_events.cpp', 'page/recent_events.cpp',
-  'page/alarm_reference.cpp', 'page/decisions.cpp', 'page/services.cpp', 'page/service_groups.cpp', 'page/service_table.cpp',
-  'cluster/neighbours.cpp', 'cluster/tls_streams.cpp', 'log/incidents.cpp', 'cluster/etcd.cpp', 'page/name_servers.cpp',
-  'operators.cpp', 'base/replace_file.cpp', 'store/serials.cpp', 'store/standing_text.cpp', 'secondaries.cpp',
-  'kubernetes/feed_reader.cpp', 'kubernetes/cluster_watch.cpp', 'kubernetes_clusters.cpp', 'zone_versions.cpp', 'adoption.cpp',
-  'evidence_log.cpp', 'report/journal_gaps.cpp', 'report/past_events.cpp', 'report/incident_report.cpp', 'http/report_routes.cpp',
-  'kubernetes/dns_records.cpp', 'http/external_dns.cpp', 'report/first_answers.cpp',
-  'alerts/delivery.cpp', 'alerts/muted_routes.cpp', 'alerts/test_page.cpp', 'http/test_page_route.cpp',
+  'kubernetes/cluster_watch.cpp', 'kubernetes/dns_records.cpp', 'kubernetes/feed_reader.cpp', 'kubernetes/kubernetes_clusters.cpp',
+  'lifecycle/adoption.cpp', 'lifecycle/first_configuration.cpp', 'lifecycle/handover.cpp', 'lifecycle/loader.cpp',
+  'log/incidents.cpp', 'log/log.cpp',
+  'metrics/metrics.cpp', 'metrics/metrics_process.cpp', 'metrics/metrics_report.cpp', 'metrics/metrics_vitals.cpp',
+  'serving/answer_counts.cpp', 'serving/dns_front.cpp', 'serving/recent_clients.cpp',
+  'upgrade/inherited.cpp', 'upgrade/link.cpp', 'upgrade/running_status.cpp', 'upgrade/successor.cpp', 'upgrade/takeover.cpp',
+  'zones/secondaries.cpp', 'zones/zone_versions.cpp',
   cpp_pch: '../config/pch/model.hpp',
   cpp_args: systemd_dep.found() ? ['-DHAVE_LIBSYSTEMD'] : [],
   dependencies: [version_dep, remote_files_dep, controller_dep, probes_dep, dns_dep, client_dep, systemd_dep, threads_dep,

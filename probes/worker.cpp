@@ -24,7 +24,7 @@ namespace fairway::probes {
 
 namespace {
 
-/// Of the process' descriptors, what DNS over TCP may take at once (dns/tcp_front.hpp), and the rest's:
+/// Of the process' descriptors, what DNS over TCP may take at once (dns/server/tcp_front.hpp), and the rest's:
 /// listening sockets, HTTP, files, resolving. With a limit too low for all of it, half is for looking.
 constexpr std::size_t reserved_descriptors = 4000 + 512;
 /// Of several addresses looked at as one: before the whole look's time is up, each says what it waits for.

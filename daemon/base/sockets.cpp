@@ -1,7 +1,7 @@
 #include "daemon/base/sockets.hpp"
 
 #include "config/system/raw_address.hpp"
-#include "dns/sockets.hpp"
+#include "dns/server/sockets.hpp"
 
 #include <fcntl.h>
 #include <netinet/in.h>

@@ -3,7 +3,7 @@
 
 #include "config/address.hpp"
 #include "config/system/descriptor.hpp"
-#include "dns/sockets.hpp"
+#include "dns/server/sockets.hpp"
 
 #include <string>
 

@@ -6,7 +6,7 @@
 #include "daemon/cluster/messages.hpp"
 #include "daemon/cluster/runbook_right.hpp"
 #include "daemon/cluster/streams.hpp"
-#include "daemon/controller.hpp"
+#include "daemon/controller/controller.hpp"
 #include "policies/choose/routing_digest.hpp"
 #include "policies/engine/engine.hpp"
 #include "policies/timeouts.hpp"

@@ -13,7 +13,7 @@
 #include "config/system/descriptor.hpp"
 #include "daemon/cluster/duplicate_name.hpp"
 #include "daemon/cluster/streams.hpp"
-#include "dns/sockets.hpp"
+#include "dns/server/sockets.hpp"
 #include "probes/address_book.hpp"
 #include "probes/async/loop.hpp"
 #include "probes/async/task.hpp"

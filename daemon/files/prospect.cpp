@@ -1,7 +1,7 @@
 #include "daemon/files/prospect.hpp"
 
-#include "dns/folded_name.hpp"
-#include "dns/zone_listing.hpp"
+#include "dns/transfer/zone_listing.hpp"
+#include "dns/wire/folded_name.hpp"
 
 #include <algorithm>
 #include <cstring>

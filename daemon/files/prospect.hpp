@@ -7,7 +7,7 @@
 #include "config/difference.hpp"
 #include "config/load/text_file.hpp"
 #include "config/model.hpp"
-#include "dns/snapshot.hpp"
+#include "dns/tables/snapshot.hpp"
 
 #include <filesystem>
 #include <optional>

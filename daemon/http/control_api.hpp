@@ -6,12 +6,12 @@
 #pragma once
 
 #include "daemon/base/liveness.hpp"
-#include "daemon/handover.hpp"
+#include "daemon/controller/operators.hpp"
 #include "daemon/http/history.hpp"
 #include "daemon/http/listeners.hpp"
 #include "daemon/http/routes.hpp"
-#include "daemon/kubernetes_clusters.hpp"
-#include "daemon/operators.hpp"
+#include "daemon/kubernetes/kubernetes_clusters.hpp"
+#include "daemon/lifecycle/handover.hpp"
 #include "probes/push.hpp"
 #include "probes/worker.hpp"
 

@@ -7,9 +7,9 @@
 #pragma once
 
 #include "daemon/base/control_thread.hpp"
-#include "daemon/controller.hpp"
+#include "daemon/controller/controller.hpp"
 #include "daemon/http/routes.hpp"
-#include "daemon/kubernetes_clusters.hpp"
+#include "daemon/kubernetes/kubernetes_clusters.hpp"
 #include "daemon/log/log.hpp"
 
 #include <map>

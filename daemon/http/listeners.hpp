@@ -9,13 +9,13 @@
 #include "config/model.hpp"
 #include "config/web_settings.hpp"
 #include "daemon/base/web_server.hpp"
+#include "daemon/controller/own_alarms.hpp"
 #include "daemon/http/events.hpp"
 #include "daemon/http/hosts.hpp"
 #include "daemon/http/remote_control.hpp"
 #include "daemon/http/response_queue.hpp"
 #include "daemon/http/routes.hpp"
 #include "daemon/log/log.hpp"
-#include "daemon/own_alarms.hpp"
 #include "daemon/upgrade/inherited.hpp"
 
 #include <atomic>

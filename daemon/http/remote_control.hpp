@@ -9,7 +9,7 @@
 #include "daemon/base/refusals.hpp"
 #include "daemon/files/tokens.hpp"
 #include "daemon/http/routes.hpp"
-#include "dns/sockets.hpp"
+#include "dns/server/sockets.hpp"
 
 #include <functional>
 #include <memory>

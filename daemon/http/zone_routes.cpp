@@ -4,8 +4,8 @@
 #include "daemon/http/control_api.hpp"
 #include "daemon/json/explained.hpp"
 #include "daemon/json/parts.hpp"
-#include "dns/random.hpp"
-#include "dns/zone_listing.hpp"
+#include "dns/answers/random.hpp"
+#include "dns/transfer/zone_listing.hpp"
 
 #include <algorithm>
 #include <mutex>

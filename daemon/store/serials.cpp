@@ -5,8 +5,8 @@
 #include "config/text.hpp"
 #include "daemon/base/replace_file.hpp"
 #include "daemon/store/standing_text.hpp"
-#include "dns/plain_zone.hpp"
-#include "dns/wire.hpp"
+#include "dns/transfer/plain_zone.hpp"
+#include "dns/wire/wire.hpp"
 
 #include <algorithm>
 #include <array>

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "config/model.hpp"
-#include "dns/snapshot.hpp"
+#include "dns/tables/snapshot.hpp"
 #include "policies/zones/agreement.hpp"
 #include "policies/zones/standing.hpp"
 #include "policies/zones/version.hpp"

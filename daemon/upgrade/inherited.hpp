@@ -6,7 +6,7 @@
 
 #include "config/system/descriptor.hpp"
 #include "daemon/upgrade/takeover.hpp"
-#include "dns/sockets.hpp"
+#include "dns/server/sockets.hpp"
 
 #include <memory>
 #include <string>

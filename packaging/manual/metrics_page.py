@@ -1,4 +1,4 @@
-"""Generates docs/metrics.md from daemon/metrics*.cpp and the Prometheus alert rules.
+"""Generates docs/metrics.md from daemon/metrics/metrics*.cpp and the Prometheus alert rules.
 
 The source is read instead of a scrape, because no single daemon exports every metric. tests/packaging/operations.py compares the
 result with a scrape.
@@ -26,7 +26,7 @@ SECTIONS = {
 
 INTRODUCTION = """# Metrics
 
-<!-- Generated from daemon/metrics*.cpp and packaging/prometheus/fairway*-rules.yml by packaging/manual/generate.py. Do not edit. -->
+<!-- Generated from daemon/metrics/metrics*.cpp and packaging/prometheus/fairway*-rules.yml by packaging/manual/generate.py. Do not edit. -->
 
 `fairwayd` exports these metrics in the Prometheus text format at `http.listen`. The [glossary](glossary.md) defines the terms.
 
@@ -86,15 +86,15 @@ def labels_of(source: str, family: re.Match[str]) -> list[str]:
             return LABEL.findall(source.partition("void add_to(")[2].partition("family.add(")[0])
         calls = [*re.compile(rf"\b{variable}\.add\(([^;]*)").finditer(source, family.end(), function_end)]
     if not any(calls):
-        raise ValueError(f"daemon/metrics*.cpp: no add() was found for the metric {family[3]}")
+        raise ValueError(f"daemon/metrics/metrics*.cpp: no add() was found for the metric {family[3]}")
     return list(dict.fromkeys(name for call in calls if call for name in label_names(source, call)))
 
 
 def metrics() -> list[Metric]:
-    source = "".join((ROOT / "daemon" / f"metrics{part}.cpp").read_text() for part in ("_report", "_process", "_vitals", ""))
+    source = "".join((ROOT / "daemon" / "metrics" / f"metrics{part}.cpp").read_text() for part in ("_report", "_process", "_vitals", ""))
     families = list(FAMILY.finditer(source))
     if len(families) != len(re.findall(r"\bFamily(?: \w+)?\(\s*page\b", source)):
-        raise ValueError("daemon/metrics*.cpp: the name and the help text of each Family must be string literals")
+        raise ValueError("daemon/metrics/metrics*.cpp: the name and the help text of each Family must be string literals")
     return [Metric(("" if family[3].startswith("process_") else "fairway_") + family[3], family[2], labels_of(source, family),
                    "".join(part[1:-1] for part in re.findall(STRING, family[4]))) for family in families]
 

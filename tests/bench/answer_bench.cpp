@@ -4,7 +4,7 @@
 //   answer_bench [SCENARIO [QUERIES]]    time and, under callgrind, instructions:
 //   valgrind --tool=callgrind --toggle-collect='*measured*' answer_bench static-100k 100000
 #include "config/load/zones/key_file.hpp"
-#include "dns/answer.hpp"
+#include "dns/answers/answer.hpp"
 #include "tests/unit/config/client_classes.hpp"
 
 #include <algorithm>

@@ -15,7 +15,7 @@
 
 namespace {
 
-constexpr unsigned batch = 64; // as dns/udp_worker.cpp
+constexpr unsigned batch = 64; // as dns/server/udp_worker.cpp
 constexpr int buffer_octets = 4 << 20;
 constexpr std::size_t longest = 512;
 constexpr std::uint8_t record[16] = {0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4, 192, 0, 2, 1};

@@ -11,7 +11,7 @@ parsers = {
   'mongodb': ['probes/checks/mongodb_wire.cpp'],
   'mysql': ['probes/checks/mysql_wire.cpp', 'probes/checks/gtid.cpp', 'probes/glue/digest.cpp'],
   'node': ['daemon/cluster/messages.cpp', 'daemon/json/records.cpp', 'daemon/json/shared_records.cpp'],
-  'proxy': ['dns/introduction.cpp'],
+  'proxy': ['dns/answers/introduction.cpp'],
   'resp': ['probes/checks/resp.cpp'],
 }
 harnesses = []

@@ -1,5 +1,5 @@
 // The input is what a proxy sends at the start of a TCP connection: a PROXY protocol header.
-#include "dns/introduction.hpp"
+#include "dns/answers/introduction.hpp"
 #include "tests/fuzz/parsers.hpp"
 
 namespace fairway::fuzz {

@@ -1,7 +1,7 @@
 #include "tests/fuzz/tcp_stream.hpp"
 
 #include "config/system/raw_address.hpp"
-#include "dns/tcp_front.hpp"
+#include "dns/server/tcp_front.hpp"
 
 #include <sys/time.h>
 #include <unistd.h>

@@ -12,7 +12,7 @@
 #pragma once
 
 #include "config/load/load.hpp"
-#include "daemon/controller.hpp"
+#include "daemon/controller/controller.hpp"
 #include "policies/choose/reported.hpp"
 #include "tests/sim/answers.hpp"
 #include "tests/sim/hooks.hpp"

@@ -101,7 +101,8 @@ void Trial::restart(Server& server, Duration away, bool orderly, bool power) {
     });
 }
 
-/// As daemon/handover.cpp: the old process stops deciding, and the new one starts when all is on disk.
+/// As daemon/lifecycle/handover.cpp: the old process stops deciding, and the new one starts when all is on
+/// disk.
 void Trial::upgrade(Server& server) {
     daemon::Controller* controller = stage.story.controller(server.name);
     const auto runs_here = [&](const Run& run) { return run.node == server.name && !run.ended; };

@@ -1,4 +1,4 @@
-#include "daemon/answer_counts.hpp"
+#include "daemon/serving/answer_counts.hpp"
 #include "tests/unit/policies/builders.hpp"
 
 #include <doctest/doctest.h>

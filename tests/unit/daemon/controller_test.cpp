@@ -1,5 +1,5 @@
 // The controller with simulated seams: what is published when, whatever the store does.
-#include "daemon/controller.hpp"
+#include "daemon/controller/controller.hpp"
 #include "policies/report/alarms.hpp"
 #include "tests/unit/policies/builders.hpp"
 #include "tests/unit/probes/virtual_loop.hpp"

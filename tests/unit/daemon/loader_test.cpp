@@ -1,6 +1,6 @@
 // What a reload may change, and what needs a restart.
 #include "daemon/base/replace_file.hpp"
-#include "daemon/loader.hpp"
+#include "daemon/lifecycle/loader.hpp"
 #include "tests/unit/daemon/scratch.hpp"
 
 #include <doctest/doctest.h>

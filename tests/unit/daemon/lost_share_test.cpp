@@ -1,6 +1,6 @@
 // On the wire: what policies decide of a lost share, through compile and answer, by 10^5 queries.
 #include "config/rendezvous.hpp"
-#include "dns/answer.hpp"
+#include "dns/answers/answer.hpp"
 #include "policies/choose/selection.hpp"
 #include "tests/unit/config/client_classes.hpp"
 

@@ -1,5 +1,5 @@
 // The metrics page: what promtool thinks of it, and that undecided is neither up nor down.
-#include "daemon/metrics.hpp"
+#include "daemon/metrics/metrics.hpp"
 #include "tests/unit/daemon/a_report.hpp"
 #include "tests/unit/daemon/scratch.hpp"
 #include "tests/unit/policies/builders.hpp"

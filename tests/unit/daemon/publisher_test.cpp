@@ -1,5 +1,5 @@
 // What reaches the DNS workers, and when.
-#include "daemon/publisher.hpp"
+#include "daemon/controller/publisher.hpp"
 #include "tests/unit/policies/builders.hpp"
 #include "tests/unit/probes/virtual_loop.hpp"
 

@@ -1,5 +1,5 @@
 // Which sampled clients a preview gets.
-#include "daemon/recent_clients.hpp"
+#include "daemon/serving/recent_clients.hpp"
 #include "tests/unit/policies/builders.hpp"
 
 using namespace fairway;

@@ -1,9 +1,9 @@
 // Serials over restarts, and the watch over a secondary in virtual time.
 #include "config/system/raw_address.hpp"
-#include "daemon/loader.hpp"
-#include "daemon/secondaries.hpp"
+#include "daemon/lifecycle/loader.hpp"
 #include "daemon/store/standing_text.hpp"
-#include "dns/ask.hpp"
+#include "daemon/zones/secondaries.hpp"
+#include "dns/answers/ask.hpp"
 #include "tests/unit/daemon/scratch.hpp"
 
 #include <doctest/doctest.h>

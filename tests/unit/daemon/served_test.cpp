@@ -2,7 +2,7 @@
 #include "config/load/zones/key_file.hpp"
 #include "daemon/files/served.hpp"
 #include "daemon/files/signed_zones.hpp"
-#include "daemon/first_configuration.hpp"
+#include "daemon/lifecycle/first_configuration.hpp"
 #include "policies/service/overrides/rules.hpp"
 #include "tests/unit/daemon/scratch.hpp"
 

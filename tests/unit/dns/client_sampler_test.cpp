@@ -1,6 +1,6 @@
 // The sample of clients is small and unbiased, and previews locate its clients as the answers do.
-#include "dns/client_sampler.hpp"
-#include "dns/resolution.hpp"
+#include "dns/answers/client_sampler.hpp"
+#include "dns/answers/resolution.hpp"
 #include "policies/choose/sampled.hpp"
 #include "policies/choose/served.hpp"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "config/system/raw_address.hpp"
-#include "dns/sockets.hpp"
+#include "dns/server/sockets.hpp"
 #include "tests/unit/dns/oracle.hpp"
 
 #include <doctest/doctest.h>

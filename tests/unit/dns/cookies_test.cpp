@@ -1,5 +1,5 @@
 // DNS cookies: the hash, the RFC's own examples, and what a message with one is answered.
-#include "dns/siphash.hpp"
+#include "dns/wire/siphash.hpp"
 #include "tests/unit/dns/oracle.hpp"
 
 #include <doctest/doctest.h>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "config/record.hpp"
-#include "dns/answer.hpp"
+#include "dns/answers/answer.hpp"
 
 #include <optional>
 #include <string>

@@ -3,8 +3,8 @@
 //
 // A program of its own, because it puts itself before malloc and the locks of the C library.
 #include "config/system/raw_address.hpp"
-#include "dns/rate_limit.hpp"
-#include "dns/server.hpp"
+#include "dns/server/rate_limit.hpp"
+#include "dns/server/server.hpp"
 #include "tests/fuzz/query_world.hpp"
 
 #include <doctest/doctest.h>

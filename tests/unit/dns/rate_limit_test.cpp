@@ -1,5 +1,5 @@
 // Response rate limiting, in a time of its own: who is limited, how far, and what is sent instead.
-#include "dns/rate_limit.hpp"
+#include "dns/server/rate_limit.hpp"
 #include "tests/unit/dns/oracle.hpp"
 
 #include <doctest/doctest.h>

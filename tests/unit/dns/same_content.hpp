@@ -1,7 +1,7 @@
 // Compares compiled answers by their content.
 #pragma once
 
-#include "dns/service_answers.hpp"
+#include "dns/tables/service_answers.hpp"
 
 #include <cstring>
 

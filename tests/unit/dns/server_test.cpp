@@ -1,6 +1,6 @@
 // The running front, over loopback: UDP, TCP, publishing, binding, stopping.
 #include "config/system/raw_address.hpp"
-#include "dns/server.hpp"
+#include "dns/server/server.hpp"
 #include "tests/unit/dns/clients.hpp"
 #include "tests/unit/needs.hpp"
 

@@ -1,5 +1,5 @@
 // Snapshots: what changes by a verdict, and how it reaches the workers.
-#include "dns/handover.hpp"
+#include "dns/server/handover.hpp"
 #include "tests/unit/config/client_classes.hpp"
 #include "tests/unit/dns/oracle.hpp"
 #include "tests/unit/dns/same_content.hpp"

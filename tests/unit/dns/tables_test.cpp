@@ -1,8 +1,8 @@
 // The tables behind the answers, each against a plain reference.
-#include "dns/alias_table.hpp"
-#include "dns/folded_name.hpp"
-#include "dns/network_table.hpp"
-#include "dns/query.hpp"
+#include "dns/tables/alias_table.hpp"
+#include "dns/tables/network_table.hpp"
+#include "dns/wire/folded_name.hpp"
+#include "dns/wire/query.hpp"
 
 #include <doctest/doctest.h>
 

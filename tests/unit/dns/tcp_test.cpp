@@ -1,5 +1,5 @@
 // TCP clients and what they may hold: pipelining, half-closed ones, limits, slow readers, junk.
-#include "dns/server.hpp"
+#include "dns/server/server.hpp"
 #include "tests/unit/dns/clients.hpp"
 
 #include <sys/resource.h>

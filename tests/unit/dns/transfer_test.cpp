@@ -1,6 +1,6 @@
 // Zones that other name servers take: what is in them, who gets them, and what is signed with a TSIG key.
-#include "dns/plain_zone.hpp"
-#include "dns/zone_question.hpp"
+#include "dns/transfer/plain_zone.hpp"
+#include "dns/transfer/zone_question.hpp"
 #include "tests/fuzz/query_world.hpp"
 
 #include <doctest/doctest.h>

@@ -1,7 +1,7 @@
 // A batch's answers over loopback: whatever lengths and peers, each peer gets its own, whole and unpadded.
 #include "config/system/raw_address.hpp"
-#include "dns/sockets.hpp"
-#include "dns/udp_outbox.hpp"
+#include "dns/server/sockets.hpp"
+#include "dns/server/udp_outbox.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // L20: queries for a service that is not decided yet wait for a moment; everybody else is answered as ever.
-#include "dns/server.hpp"
+#include "dns/server/server.hpp"
 #include "tests/unit/dns/clients.hpp"
 
 #include <set>

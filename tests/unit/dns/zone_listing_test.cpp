@@ -1,5 +1,5 @@
 // What a zone's listing shows, and in which order.
-#include "dns/zone_listing.hpp"
+#include "dns/transfer/zone_listing.hpp"
 #include "tests/unit/dns/oracle.hpp"
 
 #include <doctest/doctest.h>

@@ -1,5 +1,5 @@
 // What explain says a client gets is what the wire gives it: 10,000 random clients of random services.
-#include "dns/snapshot.hpp"
+#include "dns/tables/snapshot.hpp"
 #include "policies/choose/by_network.hpp"
 #include "tests/unit/dns/oracle.hpp"
 #include "tests/unit/policies/builders.hpp"
