@@ -331,6 +331,8 @@ struct Service {
     /// If objects may join it: the datacenters in order of preference, with those that have not joined.
     std::vector<std::string> join_order;
     unsigned revision = 0; ///< within one configuration, it changes when objects join or leave the service
+    std::string team{};    ///< that owns its name; empty: none does
+    bool from_api = false; ///< Its team has written it, so it is no evidence about other services.
 
     /// Gives joined endpoints their requested weights. Returns false, and ignores all drains, if they would
     /// leave nothing to answer. `resolved`: the addresses of objects are known, so one without any does not count.

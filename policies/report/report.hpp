@@ -51,6 +51,7 @@ struct MemberReport {
     Sparse<DisputeReport> dispute{};
     std::string errors{}; ///< It is unhealthy and keeps failing: its count and its last error.
     bool has_had_lag = false; ///< It is a standby whose lag was measured, although `lag` may be unknown by now.
+    bool of_team = false;     ///< A team has defined it, so it is no evidence about its datacenter.
 };
 
 /// The name servers that decide together (L22), as this one knows them.
@@ -208,6 +209,7 @@ struct ServiceReport {
     bool delays_readiness = true; ///< while it is undecided or awaited
     bool awaited = false; ///< decided for the first time, and the answer is not out yet: its write is awaited
     std::vector<std::string> tags{};
+    std::string team{};             ///< that owns its name; empty: none does
     bool has_database = false;      ///< it has a `stateful` check
     bool approval_required = false; ///< it is configured with `failover: approval`
     // What its alarms say of it (policies/incidents/incidents.hpp):
