@@ -145,4 +145,7 @@ static_assert(std::max({fence_pages_after, tolerated_outage, tolerated_cold_swit
                   page_decided_within,
               "the first critical page must keep G7, even if two delays add up");
 
+/// A busy machine may lose a moment between its readings of the two clocks. Nobody sets a clock by less.
+inline constexpr Duration least_clock_step = 1s;
+
 } // namespace fairway::policies

@@ -1,7 +1,7 @@
 // Aliases in the engine, and objects of clusters: whose addresses they are, and when the model takes them
 // over.
 #include "config/sentence.hpp"
-#include "policies/engine/state.hpp"
+#include "policies/engine/parts.hpp"
 #include "policies/health/joins.hpp"
 #include "policies/report/alarms.hpp"
 #include "policies/service/answer/frozen_addresses.hpp"
@@ -90,11 +90,11 @@ Transition about(const AliasKey& key, Change change, Severity severity, std::str
             .decided = now.mono};
 }
 
-using Aliases = std::map<AliasKey, AliasState>;
+using AliasStates = std::map<AliasKey, AliasState>;
 
 /// The state of this endpoint before a reload. An object that takes the place of another one inherits its
 /// addresses, which are answered until one of its own has passed.
-AliasState* state_before(Aliases& before, const AliasKey& key, bool object, const Model& model) {
+AliasState* state_before(AliasStates& before, const AliasKey& key, bool object, const Model& model) {
     auto at = before.lower_bound({key.service, key.datacenter, {}});
     if (at == before.end() || at->first.service != key.service || at->first.datacenter != key.datacenter) {
         for (at = before.lower_bound({key.service, {}, {}});
@@ -109,7 +109,7 @@ AliasState* state_before(Aliases& before, const AliasKey& key, bool object, cons
 }
 
 /// The endpoint of a stored record, also if its datacenter has been renamed since.
-Aliases::iterator alias_of(Aliases& aliases, const AliasRecord& r, const Model& model) {
+AliasStates::iterator alias_of(AliasStates& aliases, const AliasRecord& r, const Model& model) {
     if (model.find_datacenter(r.datacenter)) return aliases.find({r.service, r.datacenter, r.name});
     auto at = aliases.lower_bound({r.service, {}, {}});
     while (at != aliases.end() && at->first.service == r.service && at->first.name != r.name) ++at;
@@ -118,7 +118,7 @@ Aliases::iterator alias_of(Aliases& aliases, const AliasRecord& r, const Model& 
 
 /// What the host names have that are followed already. They are told again only after their TTL, and many
 /// objects share the name of one load balancer.
-std::map<std::string, std::vector<IpAddress>> known_hosts(const Aliases& aliases) {
+std::map<std::string, std::vector<IpAddress>> known_hosts(const AliasStates& aliases) {
     std::map<std::string, std::vector<IpAddress>> known;
     for (const auto& [key, a] : aliases) {
         if (!a.alias.object && !a.alias.found.empty()) known.try_emplace(key.name, a.alias.found);
@@ -180,28 +180,29 @@ void renew(std::vector<IpAddress>& known, const NameObservation& seen) {
 
 } // namespace
 
-void Engine::State::adopt_aliases(const Restored& restored, Now now) {
-    cnames.adopt(*configured, restored.aliases);
-    auto before = std::exchange(aliases, {});
-    for (ServiceIndex s = 0; s < configured->services.size(); ++s) {
-        const Service& service = configured->services[s];
+void Aliases::adopt(ModelPtr next, const Restored& restored, Now now) {
+    configured_ = std::move(next);
+    cnames_.adopt(*configured_, restored.aliases);
+    auto before = std::exchange(aliases_, {});
+    for (ServiceIndex s = 0; s < configured_->services.size(); ++s) {
+        const Service& service = configured_->services[s];
         for (EndpointIndex e = 0; e < service.endpoints.size(); ++e) {
             const Endpoint& endpoint = service.endpoints[e];
             if (!endpoint.borrows() || endpoint.vacant) continue;
-            AliasKey key{service.title(), configured->datacenter_of(service, e).name, endpoint.source()};
+            AliasKey key{service.title(), configured_->datacenter_of(service, e).name, endpoint.source()};
             AliasState a{{.resolved = now.mono, .object = endpoint.object.has_value()}};
-            if (AliasState* known = state_before(before, key, a.alias.object, *configured)) {
+            if (AliasState* known = state_before(before, key, a.alias.object, *configured_)) {
                 a = std::move(*known);
                 if (!before.contains(key) && a.alias.object && service.outlives_objects())
                     a.recreated = now.mono;
             }
             a.service = s;
             a.endpoint = e;
-            aliases.emplace(std::move(key), std::move(a));
+            aliases_.emplace(std::move(key), std::move(a));
         }
     }
     for (const AliasRecord& r : restored.aliases)
-        if (const auto a = alias_of(aliases, r, *configured); a != aliases.end()) {
+        if (const auto a = alias_of(aliases_, r, *configured_); a != aliases_.end()) {
             NameObservation known{.name = r.name, .addresses = r.addresses, .v4 = true, .v6 = true};
             known.at = now.mono;
             known.deleted = r.deleted;
@@ -210,12 +211,12 @@ void Engine::State::adopt_aliases(const Restored& restored, Now now) {
             a->second.routed_host = r.routed_host;
             a->second.uid = r.uid;
             a->second.needs_confirmation =
-                is_joined_record(configured->services[a->second.service].endpoints[a->second.endpoint]);
+                is_joined_record(configured_->services[a->second.service].endpoints[a->second.endpoint]);
             if (r.recreated) a->second.recreated = now.mono;
             resolve(a->second.alias, known);
         }
-    realiased.clear();
-    model = with_addresses(configured, aliases);
+    realiased_.clear();
+    model_ = with_addresses(configured_, aliases_);
 }
 
 std::optional<NameObservation> AliasState::all(const std::string& name, const NameObservation& seen) {
@@ -247,13 +248,13 @@ bool AliasState::take_identity(const NameObservation& seen, Effects& out) {
     return replaced || missing || was_missing;
 }
 
-void Engine::State::note(const AliasKey& key, AliasState& a, const NameObservation& seen, Effects& out,
-                         Now now) {
-    const Service& service = configured->services[a.service];
+void Aliases::take_name(const AliasKey& key, AliasState& a, const NameObservation& seen, Effects& out,
+                        Now now) {
+    const Service& service = configured_->services[a.service];
     if (seen.confirmed) {
         if (!a.alias.deleted || seen.service != service.name.to_string()) return;
         const bool awaited = std::exchange(a.needs_confirmation, false);
-        if (forget(a.alias) || awaited) realiased.push_back(a.service);
+        if (forget(a.alias) || awaited) realiased_.push_back(a.service);
         return;
     }
     // An object that was missing is deleted only by an operator's confirmation.
@@ -266,22 +267,22 @@ void Engine::State::note(const AliasKey& key, AliasState& a, const NameObservati
     if (!whole) return;
     if (whole->service && !whole->deleted) {
         const std::string host = host_to_check(service.name.to_string(), whole->routed);
-        if (std::exchange(a.routed_host, host) != host) realiased.push_back(a.service);
+        if (std::exchange(a.routed_host, host) != host) realiased_.push_back(a.service);
     }
     if (service.outlives_objects() && a.alias.deleted != whole->deleted) {
         if (!whole->deleted && !a.alias.addresses().empty()) a.recreated = now.mono;
         // The gate has to know at once, and not only after rebind().
-        if (whole->deleted) unshared(model).services[a.service].endpoints[a.endpoint].deleted = true;
+        if (whole->deleted) unshared(model_).services[a.service].endpoints[a.endpoint].deleted = true;
     }
     if (service.outlives_objects() && seen.name == key.name && a.take_identity(seen, out)) {
         a.recreated = now.mono;
-        unshared(model).services[a.service].endpoints[a.endpoint].recreated = true;
+        unshared(model_).services[a.service].endpoints[a.endpoint].recreated = true;
     }
-    if (a.alias.object) select_addresses(*whole, *configured, key.datacenter);
+    if (a.alias.object) select_addresses(*whole, *configured_, key.datacenter);
     out.names_changed |= hosts != a.hosts.size() || !seen.hosts.empty();
     out.aliases |= hosts != a.hosts.size() || !seen.hosts.empty(); // host names are stored, too
     const auto before = a.alias.found;
-    if (resolve(a.alias, *whole)) realiased.push_back(a.service);
+    if (resolve(a.alias, *whole)) realiased_.push_back(a.service);
     if (a.alias.found != before) {
         out.transitions.push_back(
             about(key, Change::alias_changed, Severity::info, key.name + " has other addresses", now));
@@ -295,37 +296,37 @@ void Engine::State::note(const AliasKey& key, AliasState& a, const NameObservati
 }
 
 /// A cluster may tell of thousands of objects at once: they are not compared each with all.
-void Engine::State::note(std::span<const NameObservation> seen, Effects& out, Now now) {
-    out.aliases |= cnames.note(seen);
+void Aliases::take_names(std::span<const NameObservation> seen, Effects& out, Now now) {
+    out.aliases |= cnames_.note(seen);
     std::multimap<std::string_view, const NameObservation*> named;
     for (const NameObservation& n : seen) named.emplace(n.name, &n);
     std::map<std::string, std::vector<IpAddress>> known;
     if (std::ranges::any_of(seen, [](const NameObservation& n) { return !n.hosts.empty(); }))
-        known = known_hosts(aliases);
-    for (auto& [key, a] : aliases) {
+        known = known_hosts(aliases_);
+    for (auto& [key, a] : aliases_) {
         const auto tell = [&, &key = key, &a = a](const std::string& name) {
             for (auto [n, end] = named.equal_range(name); n != end; ++n) {
                 for (const std::string& host : n->second->hosts) a.hosts.try_emplace(host, known[host]);
-                note(key, a, *n->second, out, now);
+                take_name(key, a, *n->second, out, now);
             }
         };
         tell(key.name);
         std::vector<std::string> hosts; // which what is told of the object may change
         for (const auto& [host, has] : a.hosts) hosts.push_back(host);
         for (const std::string& host : hosts) tell(host);
-        if (!requests_another_weight(*model, a)) continue;
-        put_weight(unshared(model), a); // a weight needs no new members, so it does not wait for rebind()
-        mark(a.service);
+        if (!requests_another_weight(*model_, a)) continue;
+        put_weight(unshared(model_), a); // a weight needs no new members, so it does not wait for rebind()
+        services().mark(a.service);
     }
 }
 
 /// What is left of a deleted object is answered only where nobody can take over, and as long as its checks
 /// pass. The deletion has to be in the model first: only then has a turn left the site that can be left.
-bool Engine::State::let_go_of_deleted(AliasState& a) {
-    const ServiceState& s = services[a.service];
-    const Service& service = model->services[a.service];
+bool Aliases::let_go_of_deleted(AliasState& a) {
+    const ServiceState& s = services()[a.service];
+    const Service& service = model_->services[a.service];
     if (service.outlives_objects()) return false; // until an operator confirms it
-    if (!a.alias.deleted || !model->services[a.service].endpoints[a.endpoint].deleted || !s.start.served())
+    if (!a.alias.deleted || !model_->services[a.service].endpoints[a.endpoint].deleted || !s.start.served())
         return false;
     const bool answered = std::ranges::any_of(s.plan.choices, [&](const Choice& k) {
         return k.endpoint == a.endpoint || k.endpoint == no_endpoint;
@@ -334,9 +335,9 @@ bool Engine::State::let_go_of_deleted(AliasState& a) {
     return ((!answered && !service.keeps_deleted()) || fails) && forget(a.alias);
 }
 
-OperatorMessage Engine::State::trouble_text(const AliasKey& key, const AliasState& a) const {
+OperatorMessage Aliases::trouble_text(const AliasKey& key, const AliasState& a) const {
     const bool has = !a.alias.addresses().empty();
-    const Service& service = model->services[a.service];
+    const Service& service = model_->services[a.service];
     const Offer confirm{"to confirm the deletion", "fairwayctl kubernetes accept " + key.datacenter, true};
     if (a.alias.deleted && has && service.keeps_deleted())
         return {"there is no " + key.name +
@@ -348,7 +349,7 @@ OperatorMessage Engine::State::trouble_text(const AliasKey& key, const AliasStat
                     " any more. No other site can take over, so DNS answers its addresses as long as their "
                     "checks pass. They may soon be reassigned",
                 {confirm}};
-    if (holds_lost_name(a, service, services[a.service]))
+    if (holds_lost_name(a, service, services()[a.service]))
         return {"there is no " + key.name +
                     " any more, and the service has no address left. ExternalDNS also deletes the record of "
                     "an object that has lost its address",
@@ -360,46 +361,46 @@ OperatorMessage Engine::State::trouble_text(const AliasKey& key, const AliasStat
            (has ? ". DNS keeps answering with the addresses that it had" : "");
 }
 
-void Engine::State::report_aliases(Report& r) const {
-    std::ranges::move(cnames.alarms(), std::back_inserter(r.alarms));
-    for (const auto& [key, a] : aliases) {
-        const ServiceState& s = services[a.service];
+void Aliases::report_aliases(Report& r) const {
+    std::ranges::move(cnames_.alarms(), std::back_inserter(r.alarms));
+    for (const auto& [key, a] : aliases_) {
+        const ServiceState& s = services()[a.service];
         const EndpointState& state = s.endpoints[a.endpoint];
         if (!a.alias.failing && state.drain_waits)
             r.alarms.push_back(make_alarm(AlarmId::kubernetes, state.drain_waits->text,
                                           state.drain_waits->since, key.service, key.datacenter));
         if (!a.alias.failing) continue;
         const auto place = s.followed ? std::optional(s.followed->endpoint) : s.latch.active;
-        const bool standby = model->services[a.service].outlives_objects() && place && place != a.endpoint;
+        const bool standby = model_->services[a.service].outlives_objects() && place && place != a.endpoint;
         const bool risky = a.alias.deleted && !a.alias.addresses().empty() && !standby;
         r.alarms.push_back(make_alarm(a.alias.object ? AlarmId::kubernetes : AlarmId::alias,
                                       trouble_text(key, a), a.alias.resolved, key.service, key.datacenter));
         const bool unanswered = s.plan.kind == AnswerPlan::Kind::servfail && a.alias.addresses().empty();
-        const bool lost = holds_lost_name(a, model->services[a.service], s);
+        const bool lost = holds_lost_name(a, model_->services[a.service], s);
         if (risky || unanswered || lost) r.alarms.back().severity = Severity::critical;
     }
 }
 
-bool Engine::State::address_passes(const AliasState& a, const IpAddress& address) const {
-    const auto& checks = binding->services[a.service][a.endpoint].application;
+bool Aliases::address_passes(const AliasState& a, const IpAddress& address) const {
+    const auto& checks = binding().services[a.service][a.endpoint].application;
     if (std::ranges::none_of(checks, [](const BoundCheck& b) { return b.per_address; })) return true;
-    const auto& addresses = model->services[a.service].endpoints[a.endpoint].addresses;
-    const auto& healthy = services[a.service].endpoints[a.endpoint].assessment.healthy;
+    const auto& addresses = model_->services[a.service].endpoints[a.endpoint].addresses;
+    const auto& healthy = services()[a.service].endpoints[a.endpoint].assessment.healthy;
     const auto i = static_cast<std::size_t>(std::ranges::find(addresses, address) - addresses.begin());
     return i < healthy.size() && healthy[i];
 }
 
-bool Engine::State::review_aliases(Effects& out, Now now) {
-    for (auto& [key, a] : aliases) {
-        const auto family = model->services[a.service].family;
+bool Aliases::review(Effects& out, Now now) {
+    for (auto& [key, a] : aliases_) {
+        const auto family = model_->services[a.service].family;
         const auto passing = [&](const IpAddress& address) {
             if (family && address.family != *family) return true; // the other half looks at it
             return address_passes(a, address);
         };
-        if (let_go(a.alias, passing) || let_go_of_deleted(a)) realiased.push_back(a.service);
-        if (a.recreated && has_settled(a, services[a.service], context(a.service, now))) {
+        if (let_go(a.alias, passing) || let_go_of_deleted(a)) realiased_.push_back(a.service);
+        if (a.recreated && has_settled(a, services()[a.service], context(a.service, now))) {
             a.recreated.reset();
-            realiased.push_back(a.service);
+            realiased_.push_back(a.service);
         }
         if (a.alias.failing || now.mono < fails_at(a.alias)) continue;
         a.alias.failing = true;
@@ -408,95 +409,83 @@ bool Engine::State::review_aliases(Effects& out, Now now) {
             a.alias.deleted ? "there is no " + key.name + " any more" : trouble_text(key, a).text(), now));
     }
     // This runs after each probe, and the search reads all services.
-    const bool has_freeze = std::ranges::count(overrides, Override::Kind::freeze, &Override::kind) > 0;
-    if (realiased.empty() && (has_freeze || !binding->retired.empty())) {
-        std::set<RetiredAddress> unbound = retired_addresses(*model, services);
-        for (const auto& [address, checks] : binding->retired)
-            if (unbound.erase(address) == 0) realiased.push_back(address.service);
-        for (const RetiredAddress& address : unbound) realiased.push_back(address.service);
+    const bool has_freeze = std::ranges::count(overrides(), Override::Kind::freeze, &Override::kind) > 0;
+    if (realiased_.empty() && (has_freeze || !binding().retired.empty())) {
+        std::set<RetiredAddress> unbound = retired_addresses(*model_, services());
+        for (const auto& [address, checks] : binding().retired)
+            if (unbound.erase(address) == 0) realiased_.push_back(address.service);
+        for (const RetiredAddress& address : unbound) realiased_.push_back(address.service);
     }
-    if (realiased.empty() || now.mono < rebound + rebind_pause(realiased, services)) return false;
-    rebound = now.mono;
+    if (realiased_.empty() || now.mono < rebound_ + rebind_pause(realiased_, services())) return false;
+    rebound_ = now.mono;
     rebind(out, now);
     out.aliases = out.members_changed = true;
     return true;
 }
 
 /// The same services, endpoints and checks; other addresses, and so other members.
-void Engine::State::rebind(Effects& out, Now now) {
-    const ModelPtr old = std::exchange(model, with_addresses(configured, aliases));
-    store_adapted(*old, out, now);
-    bind_members(now);
-    convene(now);
-    regroup_databases(now);
-    users.stranded.clear(); // the members have other slots
-    for (const ServiceState& s : services) note_state(users, s, context(s.index, now));
-    for (ServiceIndex s : std::exchange(realiased, {})) mark(s);
+void Aliases::rebind(Effects& out, Now now) {
+    const ModelPtr old = std::exchange(model_, with_addresses(configured_, aliases_));
+    services().store_adapted(*old, out, now);
+    targets().bind(now);
+    voting().convene(now);
+    services().follow_new_targets(now);
+    for (ServiceIndex s : std::exchange(realiased_, {})) services().mark(s);
 }
 
-Instant Engine::State::alias_due() const {
-    Instant due = realiased.empty() ? Instant::max() : rebound + rebind_pause(realiased, services);
-    for (const auto& [key, a] : aliases)
+Instant Aliases::next_due() const {
+    Instant due = realiased_.empty() ? Instant::max() : rebound_ + rebind_pause(realiased_, services());
+    for (const auto& [key, a] : aliases_)
         if (!a.alias.failing) due = std::min(due, fails_at(a.alias));
     return due;
 }
 
-Effects Engine::resolved(std::span<const NameObservation> seen, Now now) {
-    return state_->step(now, [&](Effects& out) { state_->note(seen, out, now); });
-}
-
-std::vector<IpAddress> Engine::last_addresses(const ProbeSpec& spec) const {
-    return state_->cnames.last_addresses(spec);
-}
-
-std::vector<std::string> Engine::names() const {
+std::vector<std::string> Aliases::names() const {
     std::set<std::string> all;
-    std::ranges::move(state_->cnames.names(), std::inserter(all, all.end()));
-    for (const auto& [key, a] : state_->aliases) {
+    std::ranges::move(cnames_.names(), std::inserter(all, all.end()));
+    for (const auto& [key, a] : aliases_) {
         if (!a.alias.object) all.insert(key.name);
         for (const auto& [host, has] : a.hosts) all.insert(host);
     }
     return {all.begin(), all.end()};
 }
 
-std::vector<std::string> Engine::sources() const {
+std::vector<std::string> Aliases::sources() const {
     std::set<std::string> all;
-    for (const auto& [key, a] : state_->aliases) all.insert(key.name);
+    for (const auto& [key, a] : aliases_) all.insert(key.name);
     return {all.begin(), all.end()};
 }
 
-std::vector<AliasRecord> Engine::aliases() const {
-    std::vector<AliasRecord> all = state_->cnames.records();
-    for (const auto& [key, a] : state_->aliases)
+std::vector<AliasRecord> Aliases::records() const {
+    std::vector<AliasRecord> all = cnames_.records();
+    for (const auto& [key, a] : aliases_)
         if (auto addresses = a.alias.addresses();
             !addresses.empty() || !a.hosts.empty() ||
-            holds_lost_name(a, state_->model->services[a.service], state_->services[a.service]))
+            holds_lost_name(a, model_->services[a.service], services()[a.service]))
             all.push_back({key.service, key.datacenter, key.name, std::move(addresses), a.alias.deleted,
                            a.hosts, a.hosts.empty() ? std::vector<IpAddress>() : a.own, a.routed_host,
-                           a.recreated.has_value(), state_->model->services[a.service].outlives_objects(),
-                           a.uid});
+                           a.recreated.has_value(), model_->services[a.service].outlives_objects(), a.uid});
     return all;
 }
 
 /// Releasing the place of a service would move its clients. If no other endpoint has an object either, all
 /// go together, because the standby must not be left as the only one.
-std::vector<Deletion> Engine::deletions(const std::string& datacenter) const {
-    const State& st = *state_;
+std::vector<Deletion> Aliases::deletions(const std::string& datacenter) const {
     std::map<ServiceIndex, std::vector<const AliasState*>> kept;
-    for (const auto& [key, a] : st.aliases)
+    for (const auto& [key, a] : aliases_)
         if ((a.alias.deleted && !a.alias.addresses().empty()) ||
-            holds_lost_name(a, st.model->services[a.service], st.services[a.service]))
+            holds_lost_name(a, model_->services[a.service], services()[a.service]))
             kept[a.service].push_back(&a);
     std::vector<Deletion> all;
     for (const auto& [index, deleted] : kept) {
-        const Service& service = st.configured->services[index];
-        const ServiceState& s = st.services[index];
-        const auto here = st.configured->endpoint_in(service, datacenter);
+        const Service& service = configured_->services[index];
+        const ServiceState& s = services()[index];
+        const auto here = configured_->endpoint_in(service, datacenter);
         if (std::ranges::none_of(deleted, [&](const AliasState* a) { return a->endpoint == here; })) continue;
         const auto place = s.followed ? std::optional(s.followed->endpoint) : s.latch.active;
         const bool in_use = service.outlives_objects() &&
                             (!place || place == here || (s.running && s.running->to == datacenter));
-        const bool others = std::ranges::any_of(st.model->services[index].endpoints,
+        const bool others = std::ranges::any_of(model_->services[index].endpoints,
                                                 [](const Endpoint& e) { return !e.deleted && !e.vacant; });
         const std::string refusal = in_use && others ? move_first_text(service, datacenter) : "";
         for (const AliasState* a : deleted)

@@ -82,7 +82,7 @@ bool has_ready_standby(const ServiceState& s, const ServiceContext& c) {
 } // namespace
 
 ClientView Engine::client_view(ServiceIndex index, Now now) const {
-    const ServiceState& s = state_->services[index];
+    const ServiceState& s = state_->services()[index];
     const ServiceContext c = state_->context(index, now);
     ClientView view{.service = c.service.title(),
                     .undecided = s.plan.undecided,
@@ -90,7 +90,7 @@ ClientView Engine::client_view(ServiceIndex index, Now now) const {
                     .objectives = c.service.objectives,
                     .has_database = c.service.stateful.has_value(),
                     .switchover = is_switched_over(s, c),
-                    .joined_during_drill = state_->drill && state_->drill->spared.contains(c.service.name)};
+                    .joined_during_drill = state_->drill().spares(c.service.name)};
     view.sites.reserve(s.endpoints.size());
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
         c.each_stateful(e, [&](const MemberState& m) {
@@ -107,8 +107,8 @@ ClientView Engine::client_view(ServiceIndex index, Now now) const {
     view.no_answer = (s.outage.all_down || s.outage.all_excluded || (s.frozen && answer_is_error(s, c))) &&
                      std::ranges::none_of(view.sites, &ClientView::Site::answered);
     if (c.drill && !c.drill->with_hooks) {
-        const ServiceIndex first = state_->leader_of(index);
-        const ServiceState& leader = state_->services[first];
+        const ServiceIndex first = state_->services().leader_of(index);
+        const ServiceState& leader = state_->services()[first];
         const ServiceContext of_leader = state_->context(first, now);
         view.needs_hooks = !leader.runbook.drill_held.empty() ||
                            (of_leader.service.follows_primary() && has_ready_standby(leader, of_leader));

@@ -16,81 +16,29 @@ namespace fairway::policies {
 
 CommandResult refused(std::string why) { return {.accepted = false, .message = as_sentence(why)}; }
 
-/// The services that have an endpoint in the scope.
-std::vector<ServiceIndex> Engine::State::in_scope(Scope scope) const {
-    std::vector<ServiceIndex> list;
-    if (scope.service.empty()) {
-        for (const ServiceState& s : services) list.push_back(s.index);
-    } else if (const auto title = Title::parse(scope.service)) {
-        scope.service = title->to_string();
-        const auto first = model->find_service(title->name); // the halves of `families: independent` follow it
-        for (ServiceIndex s = first.value_or(0); first && s < services.size(); ++s) {
-            const Service& service = model->services[s];
-            if (service.name != title->name) break;
-            list.push_back(s);
-            if (service.group) std::ranges::copy(model->groups[*service.group].services, std::back_inserter(list));
-        }
-        std::ranges::sort(list);
-        list.erase(std::ranges::unique(list).begin(), list.end());
-    }
-    std::erase_if(list, [&](ServiceIndex s) {
-        const Service& service = model->services[s];
-        const std::string name = service.title();
-        return std::ranges::none_of(service.endpoints, [&](const Endpoint& e) {
-            const auto is_meant = [&](const IpAddress& a) { return a == IpAddress::parse(scope.address); };
-            if (!scope.address.empty() && std::ranges::none_of(e.addresses, is_meant)) return false;
-            return covers(scope, place_of(*model, service, name, model->datacenters[e.datacenter].name));
-        });
-    });
-    return list;
-}
-
-/// The services that a command is about.
-std::vector<ServiceIndex> Engine::State::touched(const Command& command) const {
-    if (auto* c = std::get_if<SetOverride>(&command.what)) return in_scope(c->scope);
-    if (auto* c = std::get_if<EndOverride>(&command.what)) return in_scope(c->scope);
-    auto about = [&](const ServiceState& s) {
-        const Service& service = model->services[s.index];
-        auto named = [&](const std::string& said) {
-            auto index = model->find_titled(said);
-            return index &&
-                   (*index == s.index || (service.group && model->services[*index].group == service.group));
-        };
-        if (auto* c = std::get_if<Failover>(&command.what)) return named(c->service);
-        if (auto* c = std::get_if<Failback>(&command.what)) return named(c->service);
-        if (auto* c = std::get_if<Move>(&command.what)) return named(c->service);
-        if (auto* c = std::get_if<Abort>(&command.what)) return named(c->service);
-        if (auto* c = std::get_if<RetryRejoin>(&command.what)) return named(c->service);
-        if (std::holds_alternative<Preflight>(command.what)) return false; // it changes nothing
-        const ServiceState& leads = services[leader_of(s.index)];
-        return leads.running && leads.running->id == std::get<Approve>(command.what).switch_id;
-    };
-    std::vector<ServiceIndex> list;
-    for (const ServiceState& s : services)
-        if (about(s)) list.push_back(s.index);
-    return list;
-}
-
 /// Any service of a database names its switch and its rejoin (L15a).
 Command Engine::State::for_initiator(Command command, Now now) const {
     const auto redirect = [&](std::string& service, const auto& has_operation) {
-        const auto index = moved_by(service);
-        if (!index || !model->services[*index].follows_primary()) return;
-        for (const ServiceState* s : initiators_of(services[*index], context(*index, now))) {
+        const auto index = services().moved_by(service);
+        if (!index || !model().services[*index].follows_primary()) return;
+        for (const ServiceState* s : initiators_of(services()[*index], context(*index, now))) {
             if (!has_operation(*s)) continue;
-            if (s->index != index) service = model->services[s->index].title();
+            if (s->index != index) service = model().services[s->index].title();
             return;
         }
     };
-    const auto title_of = [&](const ServiceState& s) { return model->services[s.index].title(); };
+    const auto title_of = [&](const ServiceState& s) { return model().services[s.index].title(); };
     if (auto* abort = std::get_if<Abort>(&command.what)) {
         // An open switch takes precedence, so it is looked for last.
         redirect(abort->service, [](const ServiceState& s) { return s.failed_promotion.has_value(); });
-        redirect(abort->service, [&](const ServiceState& s) { return s.running || votes.switches.contains(title_of(s)); });
+        redirect(abort->service, [&](const ServiceState& s) {
+            return s.running || peer_switches().operations().switches.contains(title_of(s));
+        });
     }
     if (auto* retry = std::get_if<RetryRejoin>(&command.what))
         redirect(retry->service, [&](const ServiceState& s) {
-            return s.rejoin || votes.rejoins.contains(title_of(s)) || stalled_rejoin(s, context(s.index, now));
+            return s.rejoin || peer_switches().operations().rejoins.contains(title_of(s)) ||
+                   stalled_rejoin(s, context(s.index, now));
         });
     return command;
 }
@@ -100,10 +48,11 @@ std::vector<std::string> Engine::affected_by(const Command& command, Now now) co
     if (const auto* preflight = std::get_if<Preflight>(&command.what))
         meant.what = Failback{preflight->service};
     if (const auto* approval = std::get_if<Approve>(&command.what))
-        for (const auto& [service, elsewhere] : state_->votes.switches)
+        for (const auto& [service, elsewhere] : state_->peer_switches().operations().switches)
             if (elsewhere.is.id == approval->switch_id) meant.what = Failback{service};
     std::vector<std::string> titles;
-    for (const ServiceIndex s : state_->touched(meant)) titles.push_back(state_->model->services[s].title());
+    for (const ServiceIndex s : state_->services().touched(meant))
+        titles.push_back(state_->model().services[s].title());
     return titles;
 }
 
@@ -134,11 +83,12 @@ CommandResult Engine::rehearse(const Command& real, Now now) const {
     CommandResult result = trial.obey(real, discarded, now);
     if (!result.accepted) return result;
     const auto* failover = std::get_if<Failover>(&real.what);
-    const auto moved = failover && !failover->accept_claim ? st.moved_by(failover->service) : std::nullopt;
+    const auto moved =
+        failover && !failover->accept_claim ? st.services().moved_by(failover->service) : std::nullopt;
     std::vector<std::string> lines;
     if (in_drill()) lines.emplace_back("The drill ends.");
     if (moved) {
-        std::ranges::move(failover_outlook(st.services[*moved], st.context(*moved, now)),
+        std::ranges::move(failover_outlook(st.services()[*moved], st.context(*moved, now)),
                           std::back_inserter(lines));
         // The first sentence reports the start, and the others are caveats.
         const std::size_t end = result.message.find(". ");
@@ -149,9 +99,9 @@ CommandResult Engine::rehearse(const Command& real, Now now) const {
         lines.push_back(result.message);
         std::ranges::move(result.details, std::back_inserter(lines));
         st.end_step(discarded, now);
-        for (const ServiceState& s : st.services) {
-            std::string change =
-                share_change(state_->services[s.index].plan, s.plan, real.clients, st.context(s.index, now));
+        for (const ServiceState& s : st.services()) {
+            std::string change = share_change(state_->services()[s.index].plan, s.plan, real.clients,
+                                              st.context(s.index, now));
             if (!change.empty()) lines.push_back(std::move(change));
         }
     }
@@ -160,10 +110,10 @@ CommandResult Engine::rehearse(const Command& real, Now now) const {
 
 /// Under a freeze operators act only if they say that they know of it.
 std::string Engine::State::refusal_by_freeze(const Command& command, Now now) const {
-    if (command.while_frozen || std::ranges::count(overrides, Override::Kind::freeze, &Override::kind) == 0)
+    if (command.while_frozen || std::ranges::count(overrides(), Override::Kind::freeze, &Override::kind) == 0)
         return {};
-    for (const ServiceIndex i : touched(command))
-        if (std::string why = freeze_refusal(command.what, services[i], context(i, now)); !why.empty())
+    for (const ServiceIndex i : services().touched(command))
+        if (std::string why = freeze_refusal(command.what, services()[i], context(i, now)); !why.empty())
             return why;
     return {};
 }
@@ -172,7 +122,7 @@ std::string Engine::State::refusal_by_freeze(const Command& command, Now now) co
 std::string Engine::State::foretold_refusal(const Command& dry_run, Now now) const {
     std::string why = refusal_by_freeze(dry_run, now);
     const auto* approval = std::get_if<Approve>(&dry_run.what);
-    for (const ServiceState& s : services)
+    for (const ServiceState& s : services())
         if (why.empty() && approval && s.running && s.running->id == approval->switch_id)
             why = refusal(*approval, s, context(s.index, now));
     return why.empty() ? why : "As given, the command would be refused. " + as_sentence(why);
@@ -182,28 +132,32 @@ std::string Engine::State::foretold_refusal(const Command& dry_run, Now now) con
 std::string Engine::State::freeze_notice(std::span<const ServiceIndex> frozen, Now now) const {
     for (const ServiceIndex i : frozen) {
         const ServiceContext c = context(i, now);
-        if (const Switch* w = moving_switch(services[i], c); w && w->is_past_fence())
+        if (const Switch* w = moving_switch(services()[i], c); w && w->is_past_fence())
             return "Switch " + w->id + " may already have stopped " +
                    (c.service.stateful ? "the primary in " : "") + w->from +
                    ", so it continues. The freeze takes effect for its services when it ends or needs an "
                    "operator.";
     }
     for (const ServiceIndex i : frozen) {
-        const std::vector<ServiceIndex> others = followers_of(services[i], context(i, now));
-        const auto other = std::ranges::find_if(others, [&](ServiceIndex o) { return !services[o].frozen; });
+        const std::vector<ServiceIndex> others = followers_of(services()[i], context(i, now));
+        const auto other =
+            std::ranges::find_if(others, [&](ServiceIndex o) { return !services()[o].frozen; });
         if (other == others.end()) continue;
-        return "The freeze also holds the database of " + model->services[*other].title() +
-               (others.size() > 1 ? " and others" : "") + ". Its failover needs approval, unless the whole datacenter is lost.";
+        return "The freeze also holds the database of " + model().services[*other].title() +
+               (others.size() > 1 ? " and others" : "") +
+               ". Its failover needs approval, unless the whole datacenter is lost.";
     }
     return {};
 }
 
-std::optional<MajorityRisk> Engine::majority_risk(ServiceIndex s, const std::set<std::string>& stopped, Now now) const {
+std::optional<MajorityRisk> Engine::majority_risk(ServiceIndex s, const std::set<std::string>& stopped,
+                                                  Now now) const {
     return majority_risk_of(state_->context(s, now), stopped);
 }
 
 /// Operators take a site out of rotation before they stop it. Empty: that would end no majority.
-static std::string majority_notice(const Engine& engine, const SetOverride& set, std::span<const ServiceIndex> services, Now now) {
+static std::string majority_notice(const Engine& engine, const SetOverride& set,
+                                   std::span<const ServiceIndex> services, Now now) {
     const bool plans_work = set.kind == Override::Kind::drain || set.kind == Override::Kind::maintenance;
     const bool whole_site = !set.scope.datacenter.empty() && set.scope.address.empty() && set.share == 1;
     if (!plans_work || !whole_site) return {};
@@ -229,23 +183,28 @@ CommandResult Engine::obey(const Command& given, Effects& out, Now now) {
         (set && set->kind == Override::Kind::drill) || (end && end->kind == Override::Kind::drill);
     std::unique_ptr<State> in_drill; // a command that is refused ends none, and is judged by what is real
     Effects before;
-    if (st.drilling() && !of_drills && !asks) {
+    if (st.drill().is_running() && !of_drills && !asks) {
         in_drill = std::make_unique<State>(st);
         before = out;
-        st.end_drill(out, command.operator_name + " has given a command", Severity::info, now);
+        st.drill().end_drill(out, command.operator_name + " has given a command", Severity::info, now);
         // A rejoin that the drill has held back waits for the command, which may be a freeze.
-        for (ServiceState& s : st.services) s.rejoin_hook.pause_until(now.mono + 1ms);
+        for (ServiceState& s : st.services().edit_all()) s.rejoin_hook.pause_until(now.mono + 1ms);
         out.append(st.settle(now));
     }
-    auto about = st.touched(command);
+    const auto carry_out = [&]<class What>(const What& what) {
+        if constexpr (std::is_same_v<What, SetOverride> || std::is_same_v<What, EndOverride>)
+            return st.overrides().run(what, command.operator_name, out, now);
+        else return st.switches().run(what, command.operator_name, out, now);
+    };
+    auto about = st.services().touched(command);
     const bool shows = approval && approval->dry_run;
-    const auto stake = !approval ? std::vector<std::string>{}
-                       : shows   ? if_approved(approval->switch_id, report(now), now, approval->accept_two_primaries)
-                                 : at_stake(approval->switch_id, now, approval->accept_two_primaries);
-    CommandResult result =
-        std::visit([&](auto& what) { return st.run(what, command.operator_name, out, now); }, command.what);
+    const auto stake =
+        !approval ? std::vector<std::string>{}
+        : shows   ? if_approved(approval->switch_id, report(now), now, approval->accept_two_primaries)
+                  : at_stake(approval->switch_id, now, approval->accept_two_primaries);
+    CommandResult result = std::visit(carry_out, command.what);
     if (!result.accepted && in_drill) {
-        st = std::move(*in_drill);
+        st = *in_drill;
         out = std::move(before);
         return result;
     }
@@ -254,31 +213,36 @@ CommandResult Engine::obey(const Command& given, Effects& out, Now now) {
     if (result.accepted && is_dry_run(command))
         if (std::string why = st.foretold_refusal(command, now); !why.empty())
             result.details.push_back(std::move(why));
-    const bool moves = std::holds_alternative<Failover>(command.what) || std::holds_alternative<Move>(command.what) ||
+    const bool moves = std::holds_alternative<Failover>(command.what) ||
+                       std::holds_alternative<Move>(command.what) ||
                        std::holds_alternative<Failback>(command.what);
     // The others follow a database by their own probes, and must not run the hooks again.
     const auto stays_here = [&](ServiceIndex s) {
-        const Service& service = st.model->services[s];
+        const Service& service = st.model().services[s];
         const bool moves_latch = moves && !asks && !service.follows_primary() && service.hooks.empty();
         return service.has_unlinked_servers && (((set || end) && !of_drills) || moves_latch);
     };
     if (result.accepted && std::ranges::any_of(about, stays_here))
-        result.details.emplace_back("This applies to this name server only. Give the command on the others, too.");
+        result.details.emplace_back(
+            "This applies to this name server only. Give the command on the others, too.");
     if (result.accepted && set && set->kind == Override::Kind::freeze)
-        if (std::string notice = st.freeze_notice(about, now); !notice.empty()) result.details.push_back(std::move(notice));
+        if (std::string notice = st.freeze_notice(about, now); !notice.empty())
+            result.details.push_back(std::move(notice));
     if (result.accepted && set)
-        if (std::string notice = majority_notice(*this, *set, about, now); !notice.empty()) result.details.push_back(std::move(notice));
+        if (std::string notice = majority_notice(*this, *set, about, now); !notice.empty())
+            result.details.push_back(std::move(notice));
     if (!result.accepted || !command.while_frozen || asks) return result;
-    const auto is_frozen = [&](ServiceIndex i) { return st.services[i].frozen.has_value(); };
+    const auto is_frozen = [&](ServiceIndex i) { return st.services()[i].frozen.has_value(); };
     for (ServiceIndex i : about) {
-        ServiceState& s = st.services[i];
+        ServiceState& s = st.services().edit(i);
         s.freeze.thaw_if(is_frozen(i));
         if (set || end) continue;
         const std::vector<ServiceIndex> followers = followers_of(s, st.context(i, now));
-        for (const ServiceIndex other : followers) st.services[other].freeze.thaw_if(moves && is_frozen(other));
+        for (const ServiceIndex other : followers)
+            st.services().edit(other).freeze.thaw_if(moves && is_frozen(other));
         if (!s.running || !(is_frozen(i) || std::ranges::any_of(followers, is_frozen))) continue;
         s.running.pass_freeze();
-        st.update(s, out, now);
+        st.services().update(s, out, now);
     }
     return result;
 }
@@ -289,6 +253,41 @@ Engine::Commanded Engine::command(const Command& command, Now now) {
     if (std::holds_alternative<EndOverride>(command.what))
         done.effects.latched = done.effects.plans; // rest on its end
     return done;
+}
+
+std::optional<NodeIndex> Engine::in_charge(const Command& given, Now now) const {
+    const State& st = *state_;
+    if (!st.votes()) return std::nullopt;
+    const Command command = st.for_initiator(given, now);
+    if (const auto* approval = std::get_if<Approve>(&command.what)) {
+        const auto has = [&](const std::optional<Switch>& s) { return s && s->id == approval->switch_id; };
+        if (std::ranges::any_of(st.services(), [&](const ServiceState& s) { return has(s.running.get()); }))
+            return std::nullopt;
+        for (const auto& [service, elsewhere] : st.peer_switches().operations().switches)
+            if (has(elsewhere.is) && !st.votes().orphaned(elsewhere)) return elsewhere.node;
+        return std::nullopt;
+    }
+    if (const auto* retry = std::get_if<RetryRejoin>(&command.what)) {
+        const auto index = st.services().moved_by(retry->service);
+        return index ? rejoin_runner(st.services()[*index], st.context(*index, now)) : std::nullopt;
+    }
+    std::string service, to;
+    if (const auto* c = std::get_if<Failover>(&command.what); c && !c->accept_claim)
+        service = c->service, to = c->to;
+    else if (const auto* m = std::get_if<Move>(&command.what)) service = m->service, to = m->to;
+    else if (const auto* b = std::get_if<Failback>(&command.what)) service = b->service;
+    else if (const auto* a = std::get_if<Abort>(&command.what)) service = a->service;
+    const auto index = service.empty() ? std::nullopt : st.services().moved_by(service);
+    if (!index || st.services()[*index].running) return std::nullopt;
+    const ServiceState& s = st.services()[*index];
+    const ServiceContext c = st.context(*index, now);
+    const auto* policy = std::get_if<ActivePassive>(&c.service.policy);
+    if (!policy || policy->order.empty()) return std::nullopt;
+    if (const auto* elsewhere = switch_elsewhere(s, c)) return elsewhere->node;
+    if (std::holds_alternative<Abort>(command.what) || c.service.hooks.empty()) return std::nullopt;
+    const auto target = to.empty() ? std::optional(policy->order.front()) : c.endpoint_in(to);
+    const auto runs = target ? runs_hooks(s, c, *target, true) : std::nullopt;
+    return runs && *runs != st.votes().self() ? runs : std::nullopt;
 }
 
 } // namespace fairway::policies

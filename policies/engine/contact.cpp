@@ -1,5 +1,5 @@
 // The engine keeps track of the other nodes, and of whether this one is cut off (L25).
-#include "policies/engine/record_sync.hpp"
+#include "policies/engine/parts.hpp"
 #include "policies/engine/vote_parts.hpp"
 #include "policies/service/database/pair.hpp"
 #include "policies/timeouts.hpp"
@@ -8,102 +8,86 @@
 
 namespace fairway::policies {
 
-namespace {
-
-/// What a node had that is no longer listed is left for the others to take over.
-template<class Held> Held renumbered(Held all, const Cluster& before, const Cluster& after, Now now) {
-    for (auto& [service, held] : all) {
-        const auto node = after.find(before.nodes[held.node].name);
-        held.node = node.value_or(after.self);
-        if (!node) held.forgotten = now.mono;
-    }
-    return all;
-}
-
-} // namespace
-
 /// After each start and reload: members are others, and nodes may be.
-void Engine::State::convene(Now now) {
+void Voting::convene(Now now) {
     std::unordered_map<MemberId, Poll> known;
-    for (std::size_t i = 0; i < votes.polls.size(); ++i)
-        known.emplace(votes.members[i], std::move(votes.polls[i]));
-    const Cluster& cluster = model->cluster;
+    for (std::size_t i = 0; i < votes_.polls.size(); ++i)
+        known.emplace(votes_.members[i], std::move(votes_.polls[i]));
+    const Cluster& cluster = model().cluster;
     if (!cluster) {
-        for (MemberState& m : members) m.health.shared.reset();
-        votes = {};
-        contact_due = Instant::max();
+        for (MemberState& m : targets().edit_all()) m.health.shared.reset();
+        leave_cluster();
+        contact_due_ = Instant::max();
         return;
     }
-    const bool stays_pair = votes.cluster.pair && cluster.pair; // and says no goodbye
-    const bool peer_is_away = stays_pair && !votes.is_present(votes.cluster.peer());
-    if (votes && votes.cluster != cluster && !peer_is_away) // The connections are replaced.
-        for (ServiceState& s : services)
+    const bool stays_pair = votes_.cluster.pair && cluster.pair; // and says no goodbye
+    const bool peer_is_away = stays_pair && !votes_.is_present(votes_.cluster.peer());
+    if (votes_ && votes_.cluster != cluster && !peer_is_away) // The connections are replaced.
+        for (ServiceState& s : services().edit_all())
             s.pair = stays_pair ? after_reconnection(s.pair, now.mono) : after_interruption(s.pair, now.mono);
-    if (votes.cluster.nodes != cluster.nodes || votes.cluster.self != cluster.self) {
+    if (votes_.cluster.nodes != cluster.nodes || votes_.cluster.self != cluster.self) {
         for (auto& [member, poll] : known) { // Only this node's own vote lasts. The others send theirs again.
-            const Cast own = poll.casts[votes.self()];
+            const Cast own = poll.casts[votes_.self()];
             poll = {.casts = std::vector<Cast>(cluster.nodes.size())};
             poll.casts[cluster.self].say(own.ballot(member));
         }
-        for (MemberState& m : members)
+        for (MemberState& m : targets().edit_all())
             if (m.health.shared) m.health.shared->dispute = {};
-        Assembly before = std::exchange(votes, {.places = Places(cluster), .heard = only(cluster.self)});
-        votes.reference_answered = before.reference_answered;
-        votes.majority_since = before.majority_since;
-        votes.informed = before.informed;
-        votes.cut_off = before.cut_off;
-        votes.added_by_reload = before ? before.added_by_reload : now.mono > started;
-        votes.connecting = now.mono + asks_at_start;
-        votes.claims = std::move(before.claims);
-        votes.switches = renumbered(std::move(before.switches), before.cluster, cluster, now);
-        votes.rejoins = renumbered(std::move(before.rejoins), before.cluster, cluster, now);
-        votes.peers.assign(cluster.nodes.size(), {.since = now.mono, .why = "no connection yet"});
-        votes.first_row = static_cast<std::uint16_t>(now.wall.time_since_epoch().count() / 1000);
-        votes.asks_until = started + asks_at_start;
-        contact_due = now.mono + 1s;
+        Assembly before = std::exchange(votes_, {.places = Places(cluster), .heard = only(cluster.self)});
+        votes_.reference_answered = before.reference_answered;
+        votes_.majority_since = before.majority_since;
+        votes_.informed = before.informed;
+        votes_.cut_off = before.cut_off;
+        votes_.added_by_reload = before ? before.added_by_reload : now.mono > started();
+        votes_.connecting = now.mono + asks_at_start;
+        peer_switches().renumber_nodes(before.cluster, cluster, now);
+        votes_.peers.assign(cluster.nodes.size(), {.since = now.mono, .why = "no connection yet"});
+        votes_.first_row = static_cast<std::uint16_t>(now.wall.time_since_epoch().count() / 1000);
+        votes_.asks_until = started() + asks_at_start;
+        contact_due_ = now.mono + 1s;
     }
-    votes.owes_announcement |= votes.cluster.pair != cluster.pair;
-    votes.cluster = cluster;
-    votes.answered.assign(model->datacenters.size(), Instant{});
-    votes.place_of.clear();
-    for (const Datacenter& d : model->datacenters) votes.place_of.push_back(votes.places.find(d.name));
-    votes.unwitnessed.clear();
-    votes.polls.assign(members.size(), {});
-    votes.members.clear();
-    for (MemberSlot slot = 0; slot < members.size(); ++slot) {
-        votes.members.push_back(members[slot].id);
-        Poll& poll = votes.polls[slot];
-        MemberHealth& h = members[slot].health;
-        if (const auto had = known.find(members[slot].id); had != known.end()) poll = std::move(had->second);
+    votes_.owes_announcement |= votes_.cluster.pair != cluster.pair;
+    votes_.cluster = cluster;
+    votes_.answered.assign(model().datacenters.size(), Instant{});
+    votes_.place_of.clear();
+    for (const Datacenter& d : model().datacenters) votes_.place_of.push_back(votes_.places.find(d.name));
+    votes_.unwitnessed.clear();
+    votes_.polls.assign(targets().size(), {});
+    votes_.members.clear();
+    for (MemberSlot slot = 0; slot < targets().size(); ++slot) {
+        votes_.members.push_back(targets()[slot].id);
+        Poll& poll = votes_.polls[slot];
+        MemberHealth& h = targets().edit(slot).health;
+        if (const auto had = known.find(targets()[slot].id); had != known.end())
+            poll = std::move(had->second);
         else {
             poll.casts.assign(cluster.nodes.size(), {});
-            poll.casts[cluster.self].row = votes.first_row;
+            poll.casts[cluster.self].row = votes_.first_row;
         }
         if (!h.shared) h.shared = as_seen(h);
     }
     find_siblings();
-    std::erase_if(votes.kept, [&](const auto& kept) {
-        return !cluster.pair || kept.first >= slot_of.size() || slot_of[kept.first] < 0;
-    });
+    std::erase_if(votes_.kept,
+                  [&](const auto& kept) { return !cluster.pair || !targets().find(kept.first); });
 }
 
-void Engine::State::review_contact(Effects& out, Now now) {
-    if (!votes) return;
-    const bool heard_all = std::popcount(votes.heard) == static_cast<int>(votes.cluster.nodes.size());
-    contact_due = heard_all ? Instant::max() : now.mono + 1s;
-    if (votes.connecting && (heard_all || now.mono >= *votes.connecting)) {
-        votes.connecting.reset();
-        if (!votes.hears_most_places()) votes.majority_since.reset();
+void Voting::review_contact(Effects& out, Now now) {
+    if (!votes_) return;
+    const bool heard_all = std::popcount(votes_.heard) == static_cast<int>(votes_.cluster.nodes.size());
+    contact_due_ = heard_all ? Instant::max() : now.mono + 1s;
+    if (votes_.connecting && (heard_all || now.mono >= *votes_.connecting)) {
+        votes_.connecting.reset();
+        if (!votes_.hears_most_places()) votes_.majority_since.reset();
         recount_all(out, now);
-        mark_all();
+        services().mark_all();
     }
-    contact_due = std::min(contact_due, votes.connecting.value_or(contact_due));
-    const bool young = now.mono - started < first_contact;
-    const bool cut = !heard_all && !young && !votes.reaches_most(now.mono - fresh_answer, votes.place_of);
-    if (cut == votes.cut_off.has_value()) return;
-    if (cut) votes.cut_off = now.mono;
-    else votes.cut_off.reset();
-    if (cut) votes.online_since_loss.reset();
+    contact_due_ = std::min(contact_due_, votes_.connecting.value_or(contact_due_));
+    const bool young = now.mono - started() < first_contact;
+    const bool cut = !heard_all && !young && !votes_.reaches_most(now.mono - fresh_answer, votes_.place_of);
+    if (cut == votes_.cut_off.has_value()) return;
+    if (cut) votes_.cut_off = now.mono;
+    else votes_.cut_off.reset();
+    if (cut) votes_.online_since_loss.reset();
     out.transitions.push_back(
         {.change = cut ? Change::cut_off : Change::cut_off_over,
          .severity = cut ? Severity::critical : Severity::info,
@@ -115,27 +99,26 @@ void Engine::State::review_contact(Effects& out, Now now) {
 }
 
 /// Goes on as if it were alone, from what was agreed on: for previews.
-void Engine::State::go_alone() {
-    if (drill)
-        for (auto& [id, truth] : drill->truth) truth.shared.reset();
-    for (MemberState& m : members)
+void Voting::go_alone() {
+    drill().forget_drill_votes();
+    for (MemberState& m : targets().edit_all())
         if (const auto agreed_on = std::exchange(m.health.shared, std::nullopt)) {
             m.health.works.verdict = agreed_on->works;
             m.health.meets.verdict = agreed_on->meets;
             m.health.keeps_up.verdict = agreed_on->keeps_up;
             m.health.whole.verdict = agreed_on->whole;
         }
-    votes = {};
+    leave_cluster();
 }
 
-void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out, Now now) {
-    Assembly::Peer& peer = votes.peers[node];
+void Voting::take_peer(NodeIndex node, const PeerState& is, Effects& out, Now now) {
+    Assembly::Peer& peer = votes_.peers[node];
     peer.why = is.why;
     peer.runbook = is.runbook;
     const bool has_other_version = std::exchange(peer.version, is.version) != is.version;
     peer.clock = is.clock;
-    const bool heard = votes.hears(node), present = votes.is_present(node);
-    const ClusterNode& n = votes.cluster.nodes[node];
+    const bool heard = votes_.hears(node), present = votes_.is_present(node);
+    const ClusterNode& n = votes_.cluster.nodes[node];
     if (is.too_old && has_other_version && !heard) // once, although it connects every second
         out.transitions.push_back(
             {.change = Change::node_lost,
@@ -145,19 +128,19 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
              .decided = now.mono});
     const bool departs = is.heard && is.left;
     if (heard == is.heard && present == (is.heard && !departs)) return;
-    votes.heard = is.heard ? votes.heard | only(node) : votes.heard & ~only(node);
-    votes.departed = departs ? votes.departed | only(node) : votes.departed & ~only(node);
-    if (present != votes.is_present(node)) peer.since = now.mono;
-    if (present && !doubt.active) votes.online_since_loss = now.mono;
+    votes_.heard = is.heard ? votes_.heard | only(node) : votes_.heard & ~only(node);
+    votes_.departed = departs ? votes_.departed | only(node) : votes_.departed & ~only(node);
+    if (present != votes_.is_present(node)) peer.since = now.mono;
+    if (present && !doubt().is_active()) votes_.online_since_loss = now.mono;
     if (departs) peer.stopped = now.mono;
     else if (present) peer.stopped.reset(); // it is lost without a goodbye
     if (present)                            // and no longer
-        for (Poll& poll : votes.polls) poll.partitioned = 0;
-    if (departs && votes.cluster.pair) // They would count again between its next hello and its new votes.
-        for (Poll& poll : votes.polls) poll.casts[node] = Cast{.row = poll.casts[node].row};
-    if (votes.hears_most_places()) votes.majority_since = votes.majority_since.value_or(now.mono);
-    else if (!votes.connecting) votes.majority_since.reset();
-    votes.informed = true;
+        for (Poll& poll : votes_.polls) poll.partitioned = 0;
+    if (departs && votes_.cluster.pair) // They would count again between its next hello and its new votes.
+        for (Poll& poll : votes_.polls) poll.casts[node] = Cast{.row = poll.casts[node].row};
+    if (votes_.hears_most_places()) votes_.majority_since = votes_.majority_since.value_or(now.mono);
+    else if (!votes_.connecting) votes_.majority_since.reset();
+    votes_.informed = true;
     if (heard != is.heard)
         out.transitions.push_back({.change = is.heard ? Change::node_heard : Change::node_lost,
                                    .severity = is.heard ? Severity::info : Severity::warning,
@@ -169,15 +152,43 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
                                    .decided = now.mono});
     recount_all(out, now);
     review_contact(out, now);
-    mark_all(); // it may be this node's turn to run the hooks
+    services().mark_all(); // it may be this node's turn to run the hooks
 }
 
-Effects Engine::peer(NodeIndex node, const PeerState& is, Now now, std::span<const NodeMessage> first) {
-    return state_->step(now, [&](Effects& out) {
-        if (node >= state_->votes.peers.size()) return;
-        for (const NodeMessage& message : first) state_->take_message(node, message, out, now);
-        state_->take_peer(node, is, out, now);
-    });
+void Voting::leave_cluster() {
+    votes_ = {};
+    peer_switches().clear();
+    peer_claims().clear();
+}
+
+void Voting::note_absence(std::optional<std::chrono::milliseconds> absence) {
+    votes_.was_away = !absence || *absence > unnoticed_absence;
+}
+
+/// No other node could be reached while the process was still opening its files.
+void Voting::begin_connecting(Now now) {
+    if (votes_) votes_.connecting = votes_.asks_until = now.mono + asks_at_start;
+}
+
+void Voting::note_isolation() { votes_.online_since_loss.reset(); }
+
+/// The refuting node has had its majority for long. Nodes that were cut off together would otherwise adopt
+/// the refuted move from each other again.
+void Voting::note_refutation(Now now) {
+    if (votes_.majority_since)
+        votes_.majority_since = std::min(*votes_.majority_since, now.mono - majority_counts_after);
+}
+
+void Voting::note_etcd(bool answers) {
+    if (!votes_ || std::exchange(votes_.records_answer, answers) == answers) return;
+    votes_.informed = votes_.owes_announcement = true;
+    services().mark_all(); // A switch that waited only for this may continue.
+}
+
+void Voting::note_etcd_members(const std::map<std::string, std::string>& failing, Now now) {
+    std::erase_if(votes_.etcd_faults, [&](const auto& fault) { return !failing.contains(fault.first); });
+    for (const auto& [endpoint, problem] : failing)
+        votes_.etcd_faults.try_emplace(endpoint, Assembly::EtcdFault{problem, now.mono});
 }
 
 } // namespace fairway::policies

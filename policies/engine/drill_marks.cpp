@@ -1,6 +1,6 @@
 // Marks the transitions that a drill causes, those of its recovery included.
 #include "config/sentence.hpp"
-#include "policies/engine/state.hpp"
+#include "policies/engine/parts.hpp"
 
 #include <algorithm>
 #include <array>
@@ -65,43 +65,43 @@ bool has_recovered(const ServiceState& s, const Model& model, const std::string&
 
 } // namespace
 
-void Engine::State::mark_drill(Effects& out) {
-    const std::string& dc = drill->report.datacenter;
+void Drill::mark_drill(Effects& out) {
+    const std::string& dc = drill_->report.datacenter;
     for (Transition& t : out.transitions) {
-        const auto s = model->find_titled(t.service);
-        if (t.drill || (s && drill->spared.contains(model->services[*s].name))) continue;
-        const bool of_service = t.datacenter.empty() && s && model->endpoint_in(model->services[*s], dc);
+        const auto s = model().find_titled(t.service);
+        if (t.drill || (s && drill_->spared.contains(model().services[*s].name))) continue;
+        const bool of_service = t.datacenter.empty() && s && model().endpoint_in(model().services[*s], dc);
         const bool leaves = s && t.from == dc; // the datacenter of a move is its target
-        const bool follows = t.change == Change::load_shed && drill->affected.contains(t.service);
+        const bool follows = t.change == Change::load_shed && drill_->affected.contains(t.service);
         if (t.datacenter != dc && !of_service && !leaves && !follows) continue;
         mark_as_drill(t);
-        if (s) drill->affected[t.service] |= leaves && t.change != Change::plan_changed;
-        if (is_switch_change(t.change) && !t.subject.empty()) drill->switches.insert(t.subject);
-        if (t.change == Change::endpoint_unfit && !drill->report.decided)
-            drill->report.decided = t.decided - drill->report.begun;
+        if (s) drill_->affected[t.service] |= leaves && t.change != Change::plan_changed;
+        if (is_switch_change(t.change) && !t.subject.empty()) drill_->switches.insert(t.subject);
+        if (t.change == Change::endpoint_unfit && !drill_->report.decided)
+            drill_->report.decided = t.decided - drill_->report.begun;
     }
 }
 
 /// Adds the services that the drill changed before a restart, and drops those that are really unhealthy.
-void Engine::State::await_drill_recovery(Now now) {
-    for (const ServiceState& s : services) {
+void Drill::await_drill_recovery(Now now) {
+    for (const ServiceState& s : services()) {
         const ServiceContext c = context(s.index, now);
-        const auto e = c.endpoint_in(drill->report.datacenter);
-        if (!e || drill->spared.contains(c.service.name)) continue;
+        const auto e = c.endpoint_in(drill_->report.datacenter);
+        if (!e || drill_->spared.contains(c.service.name)) continue;
         const auto* ranked = std::get_if<ActivePassive>(&c.service.policy);
         const bool left =
             ranked && !ranked->order.empty() && ranked->order.front() == *e && s.latch.active != e;
         if (c.any_member(*e,
                          [](const MemberState& m) { return m.health.works.verdict == Readiness::unready; }))
-            drill->affected.erase(c.service.title());
+            drill_->affected.erase(c.service.title());
         else if (!s.endpoints[*e].fit && !s.endpoints[*e].excluded)
-            drill->affected.emplace(c.service.title(), left);
+            drill_->affected.emplace(c.service.title(), left);
     }
 }
 
-void Engine::State::mark_drill_recovery(Effects& out) {
-    const std::string& dc = drill->report.datacenter;
-    auto& affected = drill->affected;
+void Drill::mark_drill_recovery(Effects& out) {
+    const std::string& dc = drill_->report.datacenter;
+    auto& affected = drill_->affected;
     const auto end = std::ranges::find(out.transitions, Change::drill_ended, &Transition::change);
     const bool ends_now = end != out.transitions.end();
     std::set<std::string> explained;
@@ -111,7 +111,7 @@ void Engine::State::mark_drill_recovery(Effects& out) {
         const auto service = affected.find(t->service);
         const bool caused =
             service != affected.end()
-                ? is_drill_recovery(*t, *drill, service->second, explained.contains(t->service))
+                ? is_drill_recovery(*t, *drill_, service->second, explained.contains(t->service))
                 : t->change == Change::member_up && t->datacenter == dc && (ends_now || !affected.empty());
         if (!caused || t->drill) continue;
         mark_as_drill(*t);
@@ -120,11 +120,17 @@ void Engine::State::mark_drill_recovery(Effects& out) {
     for (const Transition& t : out.transitions) {
         const auto service = affected.find(t.service);
         if (service == affected.end()) continue;
-        const auto s = model->find_titled(t.service);
+        const auto s = model().find_titled(t.service);
         const bool ended_the_drill = is_new_failure(t.change) && !t.drill;
-        if (!s || ended_the_drill || has_recovered(services[*s], *model, dc, service->second))
+        if (!s || ended_the_drill || has_recovered(services()[*s], model(), dc, service->second))
             affected.erase(service);
     }
+}
+
+void Drill::mark_transitions(Effects& out) {
+    if (!drill_ || out.transitions.empty()) return;
+    if (is_running()) mark_drill(out);
+    else mark_drill_recovery(out);
 }
 
 } // namespace fairway::policies

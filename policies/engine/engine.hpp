@@ -145,8 +145,6 @@ class Engine {
     Explanation explain(ServiceIndex s, std::optional<IpAddress> client, Now now) const;
 
   private:
-    std::vector<Alarm> all_alarms(Now now) const; ///< It includes the muted ones.
-    friend class RecordSync;
     struct State;
     CommandResult obey(const Command& command, Effects& out, Now now);
     CommandResult rehearse(const Command& real, Now now) const;

@@ -1,25 +1,25 @@
 // The engine compares the failures of a target with the background, and applies the verdict (L2a).
-#include "policies/engine/state.hpp"
+#include "policies/engine/parts.hpp"
 
 namespace fairway::policies {
 
-Background Engine::State::background(MemberSlot slot, Now now) const {
+Background Targets::background(MemberSlot slot, Now now) const {
     Background all;
-    for (const ServiceIndex s : members[slot].services)
-        all.join(background_of(slot, services[s], context(s, now)));
+    for (const ServiceIndex s : members_[slot].services)
+        all.join(background_of(slot, services()[s], context(s, now)));
     return all;
 }
 
 /// Lateness is no failure of a target. That of a reference shows trouble with this node's uplink in time.
-void Engine::State::note_late_probe(MemberState& m, Now now) {
+void Targets::note_late_probe(MemberState& m, Now now) {
     if (m.health.works.verdict != Readiness::ready) return;
     if (!m.datacenter) m.health.count.add(true);
-    if (!std::exchange(m.health.late, true)) stir(m, now);
+    if (!std::exchange(m.health.late, true)) services().stir(m, now);
 }
 
-bool Engine::State::apply_count(MemberSlot slot, Effects& out, Now now) {
-    MemberState& m = members[slot];
-    if (!is_count_in_question(m) || played_lost(m)) return false;
+bool Targets::apply_count(MemberSlot slot, Effects& out, Now now) {
+    MemberState& m = members_[slot];
+    if (!is_count_in_question(m) || drill().played_lost(m)) return false;
     const CountVerdict verdict = judge_count(m, background(slot, now), now.mono);
     if (verdict == CountVerdict::unchanged) return false;
     MemberHealth::Step step;
@@ -30,27 +30,27 @@ bool Engine::State::apply_count(MemberSlot slot, Effects& out, Now now) {
         if (verdict == CountVerdict::returns_and_rests)
             m.health.errors.edit().rests_until = now.mono + failure_limit_rests;
         for (const ServiceIndex s : m.services)
-            if (const auto e = model->endpoint_in(model->services[s], m.spec.datacenter))
-                end_damping(s, *e, out, now);
+            if (const auto e = model().endpoint_in(model().services[s], m.spec.datacenter))
+                switches().end_damping(s, *e, out, now);
     }
-    mark(m);
+    services().mark(m);
     if (step.works != Moved::no) tell(m, m.health.last, step, out, now);
     return true;
 }
 
 /// Runs before the turns, so that a target whose replacement has just failed returns before an answer lacks a
 /// site.
-void Engine::State::review_counts(Effects& out, Now now) {
+void Targets::review_counts(Effects& out, Now now) {
     std::vector<MemberSlot> waiting;
-    for (const ServiceIndex s : marked)
-        for (const BoundEndpoint& endpoint : binding->services[s])
+    for (const ServiceIndex s : services().marked())
+        for (const BoundEndpoint& endpoint : binding_->services[s])
             for (const BoundCheck& b : endpoint.application)
                 for (const MemberSlot slot : b.members)
-                    if (members[slot].health.errors->struggles) waiting.push_back(slot);
+                    if (members_[slot].health.errors->struggles) waiting.push_back(slot);
     std::ranges::sort(waiting);
     waiting.erase(std::ranges::unique(waiting).begin(), waiting.end());
     for (const MemberSlot slot : waiting)
-        if (apply_count(slot, out, now)) cast(slot, out, now);
+        if (apply_count(slot, out, now)) voting().cast(slot, out, now);
 }
 
 } // namespace fairway::policies

@@ -2,7 +2,7 @@
 // missed a change of them, serves what the others serve.
 #include "config/counted.hpp"
 #include "policies/choose/all_down.hpp"
-#include "policies/engine/record_sync.hpp"
+#include "policies/engine/state.hpp"
 #include "policies/service/overrides/overrides.hpp"
 #include "policies/service/overrides/rulings.hpp"
 #include "policies/service/sites/candidates.hpp"
@@ -29,24 +29,24 @@ bool is_usable(const AnswerPlan& plan) {
 } // namespace
 
 std::string Engine::withheld(Now now) const {
-    std::string weights = state_->hidden_weights(now);
+    std::string weights = state_->overrides().hidden_weights(now);
     const auto is_frozen = [](const ServiceState& s) { return s.frozen.has_value(); };
-    const auto first = std::ranges::find_if(state_->services, is_frozen);
-    if (first == state_->services.end()) return weights;
-    const auto frozen = static_cast<std::size_t>(std::ranges::count_if(state_->services, is_frozen));
+    const auto first = std::ranges::find_if(state_->services(), is_frozen);
+    if (first == state_->services().end()) return weights;
+    const auto frozen = static_cast<std::size_t>(std::ranges::count_if(state_->services(), is_frozen));
     return "A freeze holds the answers of " +
-           (frozen == 1 ? state_->model->services[first->index].title() : counted(frozen, "service")) +
+           (frozen == 1 ? state_->model().services[first->index].title() : counted(frozen, "service")) +
            ", so changes to them take effect only when it ends." + (weights.empty() ? "" : " " + weights);
 }
 
 /// Of several freezes every node names the same one.
-std::string RecordSync::freeze_tag(const State& engine, const ServiceState& s) {
+std::string RecordSync::freeze_tag(const ServiceState& s) const {
     if (!s.frozen) return {};
-    const Service& service = engine.model->services[s.index];
+    const Service& service = model().services[s.index];
     const std::string title = service.title();
-    const Place place = place_of(*engine.model, service, title);
+    const Place place = place_of(model(), service, title);
     std::string tag;
-    for (const Override& o : engine.overrides) {
+    for (const Override& o : overrides()) {
         if (!covers({o.scope.service, "", o.scope.tag}, place)) continue;
         if (o.this_node) return {};
         if (o.kind == Override::Kind::freeze && (tag.empty() || o.instance < tag)) tag = o.instance;
@@ -54,25 +54,25 @@ std::string RecordSync::freeze_tag(const State& engine, const ServiceState& s) {
     return tag;
 }
 
-SharedDocument RecordSync::frozen_document(const ServiceState& s, const Model& model, std::string tag) {
+SharedDocument RecordSync::frozen_document(const ServiceState& s, std::string tag) const {
     AnswerPlan plan = *s.frozen;
     if (!plan.by_client.empty()) plan.by_client = {plan.by_client[0]}; // it only shows that there are classes
-    return {"frozen/" + model.services[s.index].title(), std::move(tag), s.freeze.order,
-            stored_plan(plan, model, s.index)};
+    return {"frozen/" + model().services[s.index].title(), std::move(tag), s.freeze.order,
+            stored_plan(plan, model(), s.index)};
 }
 
-void RecordSync::share_frozen(ServiceState& s) {
-    std::string tag = votes_ ? freeze_tag(engine_, s) : "";
+void RecordSync::share_frozen(ServiceState& s, Effects& out) {
+    std::string tag = votes() ? freeze_tag(s) : "";
     const std::string is = tag.empty() ? "" : tag + " " + std::to_string(s.freeze.order);
     if (std::exchange(s.announced.frozen, is) != is && !is.empty())
-        outgoing_.documents.push_back(frozen_document(s, model_, std::move(tag)));
+        out.message.records.documents.push_back(frozen_document(s, std::move(tag)));
 }
 
-void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document) {
-    ServiceState& s = engine_.services[index];
-    const ServiceContext c = context(index);
+void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document, Effects& out, Now now) {
+    ServiceState& s = services().edit(index);
+    const ServiceContext c = context(index, now);
     if (!freezing_override(c) || (s.frozen && document.order <= s.freeze.order)) return;
-    const auto told = plan_in(document.body, model_, index, engine_.other_names);
+    const auto told = plan_in(document.body, model(), index, datacenter_names().translation());
     const auto is_replaced = [&](const Choice& k) {
         return k.endpoint != no_endpoint && s.endpoints[k.endpoint].succession.superseded;
     };
@@ -86,7 +86,7 @@ void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document)
     const auto before = std::exchange(
         s.frozen,
         by_class ? reassigned(*told, c.model, c.service, candidates(s, c), c.plans).value_or(s.plan) : *told);
-    if (s.frozen->undecided || freeze_tag(engine_, s) != document.tag) {
+    if (s.frozen->undecided || freeze_tag(s) != document.tag) {
         s.frozen = before;
         return;
     }
@@ -100,7 +100,30 @@ void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document)
     }
     s.start.decide();
     s.freeze.end_thaw();
-    engine_.update(s, out_, now_);
+    services().update(s, out, now);
+}
+
+/// What a person has ordered with --while-frozen passes the same freeze on every node.
+void RecordSync::thaw_for(const Override& o, Now now) {
+    if ((o.kind >= Override::Kind::freeze && !o.steers()) || o.beside.empty()) return;
+    for (const ServiceIndex s : services().touched({SetOverride{.scope = o.scope}})) {
+        const Override* freeze = services()[s].frozen ? freezing_override(context(s, now)) : nullptr;
+        services().edit(s).freeze.thaw_if(freeze && std::ranges::count(o.beside, freeze->instance) > 0);
+    }
+}
+
+/// The other nodes do not know of a freeze with --this-node, so their moves wait for its end.
+bool RecordSync::frozen_here(ServiceIndex s, Now now) const {
+    const Override* freeze = services()[s].frozen ? freezing_override(context(s, now)) : nullptr;
+    return freeze && freeze->this_node;
+}
+
+/// A move on another node counts under a freeze as well, for the service and for its group.
+void RecordSync::thaw_once(ServiceIndex moved, EndpointIndex to) {
+    const auto& frozen = services()[moved].frozen;
+    if (!frozen || std::ranges::count(frozen->choices, to, &Choice::endpoint) > 0) return;
+    for (const ServiceIndex s : services().touched({Move{.service = model().services[moved].title()}}))
+        services().edit(s).freeze.thawed = services()[s].frozen.has_value();
 }
 
 } // namespace fairway::policies

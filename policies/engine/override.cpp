@@ -1,7 +1,7 @@
 // Overrides as operators set and end them: what is refused, what expires, and what a freeze holds (L19).
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
-#include "policies/engine/record_sync.hpp"
+#include "policies/engine/parts.hpp"
 #include "policies/service/database/database.hpp"
 #include "policies/service/database/standbys.hpp"
 #include "policies/service/overrides/command_text.hpp"
@@ -259,41 +259,42 @@ bool expected(Change c) {
 } // namespace
 
 /// What the other nodes of a cluster make of it: those that are heard do the same at once.
-std::string Engine::State::others_do(const Override& o) const {
-    if (!votes || o.this_node) return {};
-    const NodeSet all = static_cast<NodeSet>((std::uint64_t{1} << votes.cluster.nodes.size()) - 1),
-                  others = all & ~only(votes.self());
-    const NodeSet heard = others & votes.present(), away = others & ~votes.present();
+std::string Overrides::others_do(const Override& o) const {
+    if (!votes() || o.this_node) return {};
+    const NodeSet all = static_cast<NodeSet>((std::uint64_t{1} << votes().cluster.nodes.size()) - 1),
+                  others = all & ~only(votes().self());
+    const NodeSet heard = others & votes().present(), away = others & ~votes().present();
     std::string text;
     if (heard != 0)
-        text = ". " + votes.names(heard) + (std::popcount(heard) > 1 ? " do" : " does") + " the same";
+        text = ". " + votes().names(heard) + (std::popcount(heard) > 1 ? " do" : " does") + " the same";
     if (away != 0)
-        text += ". " + votes.names(away) + (std::popcount(away) > 1 ? " are" : " is") +
+        text += ". " + votes().names(away) + (std::popcount(away) > 1 ? " are" : " is") +
                 " unreachable, and will receive it later";
     return text;
 }
 
-CommandResult Engine::State::run(const SetOverride& set, const std::string& who, Effects& out, Now now) {
-    if (set.kind == Override::Kind::drill) return start_drill(set, who, out, now);
+CommandResult Overrides::run(const SetOverride& set, const std::string& who, Effects& out, Now now) {
+    if (set.kind == Override::Kind::drill) return drill().start_drill(set, who, out, now);
     Override o{.kind = set.kind, .scope = set.scope, .reason = set.reason, .operator_name = who};
-    if (auto wrong = faulty(set, o.scope, *model)) return refused(*wrong);
+    if (auto wrong = faulty(set, o.scope, model())) return refused(*wrong);
     CommandResult result{.accepted = true};
     if (set.kind == Override::Kind::weight) result = plan_weights(set, o, now);
     else if (set.share < 1) result = plan_partial_drain(set, o, now);
     else if (!o.scope.address.empty()) {
         o.kind = Override::Kind::address_drain;
-        if (in_scope(o.scope).empty()) return refused("no endpoint has the " + o.scope.to_string());
+        if (services().in_scope(o.scope).empty())
+            return refused("no endpoint has the " + o.scope.to_string());
     }
     if (!result.accepted || set.dry_run) return result;
     std::vector<LostService> losses;
     std::vector<std::string> without_standby;
     if (set.kind < Override::Kind::force_up && o.kind != Override::Kind::partial_drain)
-        for (const ServiceIndex s : in_scope(o.scope)) {
-            if (o.kind == Override::Kind::maintenance && model->services[s].endpoints.size() == 1) continue;
-            if (auto loss = takes_last(services[s], context(s, now), o.scope))
+        for (const ServiceIndex s : services().in_scope(o.scope)) {
+            if (o.kind == Override::Kind::maintenance && model().services[s].endpoints.size() == 1) continue;
+            if (auto loss = takes_last(services()[s], context(s, now), o.scope))
                 losses.push_back(std::move(*loss));
-            else if (takes_last_standby(services[s], context(s, now), o.scope))
-                without_standby.push_back(model->services[s].title());
+            else if (takes_last_standby(services()[s], context(s, now), o.scope))
+                without_standby.push_back(model().services[s].title());
         }
     if (!losses.empty() && !set.force) return refused_for(losses);
     for (LostService& l : losses) result.details.push_back(std::move(l.service));
@@ -302,70 +303,70 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
     o.open_ended = set.lasts >= until_ended;
     o.id = override_id(o.kind, o.scope);
     std::string replaced;
-    for (const Override& other : overrides)
+    for (const Override& other : overrides_)
         if (other.id == o.id) {
-            if (votes && set.this_node && !other.this_node)
+            if (votes() && set.this_node && !other.this_node)
                 return refused(override_text(other) + " applies to all name servers. End it first");
-            RecordSync(*this, out, now).share_end(other);
+            share_end(other, {}, out, now);
             replaced = ". It replaces the override by " + other.operator_name + " (" + other.reason + ")";
         }
-    RecordSync(*this, out, now).share(o, set);
-    std::erase_if(overrides, [&](auto& other) { return other.id == o.id; });
-    overrides.push_back(o);
+    share(o, set, out, now);
+    std::erase_if(overrides_, [&](auto& other) { return other.id == o.id; });
+    overrides_.push_back(o);
     out.overrides = true;
-    discarded_weights.erase(o.id);
+    discarded_weights_.erase(o.id);
     if (result.message.empty()) result.message = done_to(o);
     if (o.open_ended && o.kind != Override::Kind::weight)
         result.message += " until an operator ends the override";
     result.message += until_text(o, now.wall) + replaced + others_do(o) + failover_notice(without_standby);
     log_override(o, Change::override_set, deed(o, o.scope.to_string(), now.wall), out, now);
     if (o.kind == Override::Kind::freeze) review_freezes(out, now);
-    mark(o.scope);
+    services().mark(o.scope);
     return result;
 }
 
 /// The freeze of a wider scope, or of one that it moves with, that holds a service.
-std::string Engine::State::held_by_another(const Scope& scope, Now now) const {
-    const auto index = model->find_titled(scope.service);
+std::string Overrides::held_by_another(const Scope& scope, Now now) const {
+    const auto index = model().find_titled(scope.service);
     const Override* f = index ? freezing_override(context(*index, now)) : nullptr;
     if (!f) return {};
     return ". But " + deed(*f, f->scope.to_string(), now.wall) +
-           " To end that: " + end_command(*f, overrides);
+           " To end that: " + end_command(*f, overrides_);
 }
 
-CommandResult Engine::State::run(const EndOverride& end, const std::string& who, Effects& out, Now now) {
+CommandResult Overrides::run(const EndOverride& end, const std::string& who, Effects& out, Now now) {
     using enum Override::Kind;
     if (end.kind == Override::Kind::drill) {
-        if (!drilling()) return refused("no drill is under way");
-        end_drill(out, who + " has ended it", Severity::info, now, who);
+        if (!Part::drill().is_running()) return refused("no drill is under way");
+        Part::drill().end_drill(out, who + " has ended it", Severity::info, now, who);
         return {.accepted = true, .message = out.transitions.back().reason};
     }
     Scope scope = end.scope;
     const bool is_there =
-        std::ranges::count(overrides, scope, &Override::scope) > 0; // the configuration may not know it
+        std::ranges::count(overrides_, scope, &Override::scope) > 0; // the configuration may not know it
     if (!is_there && !(end.kind == freeze && scope.service.empty()))
-        if (auto wrong = normalize(scope, *model)) return refused(*wrong);
+        if (auto wrong = normalize(scope, model())) return refused(*wrong);
     auto forces = [](Override::Kind k) { return k == force_up || k == force_down; }; // one word ends both
-    auto it = std::ranges::find_if(overrides, [&](const Override& o) {
+    auto it = std::ranges::find_if(overrides_, [&](const Override& o) {
         return o.scope == scope && (o.id == override_id(end.kind, scope) || o.kind == end.kind ||
                                     (forces(o.kind) && forces(end.kind)));
     });
     std::string what = forces(end.kind) ? "force" : std::string(to_string(end.kind));
-    if (it == overrides.end())
+    if (it == overrides_.end())
         return refused("there is no " + what + " " +
                        (scope == Scope{} ? "of all services" : "of " + scope.to_string()) +
                        (end.kind == freeze ? held_by_another(scope, now) : ""));
     if (it->kind == force_up && !end.force) {
-        std::vector<Override> left = overrides;
+        std::vector<Override> left = overrides_;
         std::erase_if(left, [&](auto& o) { return o.id == it->id; });
         std::vector<LostService> losses;
-        for (const ServiceIndex s : in_scope(scope))
-            if (rests_on(services[s], context(s, now), *it, left))
-                losses.push_back({model->services[s].title(), ""});
+        for (const ServiceIndex s : services().in_scope(scope))
+            if (rests_on(services()[s], context(s, now), *it, left))
+                losses.push_back({model().services[s].title(), ""});
         if (!losses.empty()) return refused_for(losses);
     }
     CommandResult result{.accepted = true, .message = override_text(*it) + " has ended"};
-    if (end.kind == weight && !in_scope(scope).empty()) {
+    if (end.kind == weight && !services().in_scope(scope).empty()) {
         result = judge_weights(scope, {}, end.force, now);
         if (!result.accepted) return result;
         if (const auto early = end.force ? std::nullopt : awaited_reload(*it)) return refused(*early);
@@ -373,72 +374,75 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
                          " its configured weights: " + result.message;
     }
     if (end.dry_run) return result;
-    if (std::popcount(votes.present()) < std::ssize(votes.cluster.nodes)) result.message += others_do(*it);
+    if (std::popcount(votes().present()) < std::ssize(votes().cluster.nodes))
+        result.message += others_do(*it);
     log_override(*it, Change::override_ended, who + " has ended " + override_text(*it) + ".", out, now);
-    RecordSync(*this, out, now).share_end(*it, who);
-    discarded_weights.erase(it->id);
-    overrides.erase(it);
+    share_end(*it, who, out, now);
+    discarded_weights_.erase(it->id);
+    overrides_.erase(it);
     out.overrides = true;
-    RecordSync(*this, out, now).review_rests();
+    review_rests(out, now);
     if (end.kind == freeze) review_freezes(out, now);
-    mark(scope);
+    services().mark(scope);
     return result;
 }
 
-void Engine::State::expire_overrides(Effects& out, Now now) {
+void Overrides::expire_overrides(Effects& out, Now now) {
     // A drill ends when next_due() said it would: wall times are whole milliseconds, and may be one short
     // then.
     const auto expired = [&](const Override& o) {
-        const bool played = o.kind == Override::Kind::drill && drilling();
         return (o.expires <= now.wall && !o.overdue) ||
-               (played && drill->report.begun + (drill->report.until - drill->report.since) <= now.mono);
+               (o.kind == Override::Kind::drill && drill().next_due() <= now.mono);
     };
-    for (Override& o : overrides)
+    for (Override& o : overrides_)
         if (o.kind == Override::Kind::weight) o.overdue = o.expires <= now.wall && must_stay(o, now);
     bool thaws = false;
-    for (const Override& o : overrides) {
+    for (const Override& o : overrides_) {
         if (!expired(o)) continue;
         if (o.kind != Override::Kind::drill)
             log_override(o, Change::override_expired, override_text(o) + " has expired", out, now,
                          Severity::warning);
         // Without a record a node with another clock would bring it back.
-        if (!o.unsure) RecordSync(*this, out, now).share_end(o);
-        mark(o.scope);
+        if (!o.unsure) share_end(o, {}, out, now);
+        services().mark(o.scope);
         thaws |= o.kind == Override::Kind::freeze;
     }
-    if (std::erase_if(overrides, expired) == 0) return;
+    if (std::erase_if(overrides_, expired) == 0) return;
     out.overrides = true;
-    RecordSync(*this, out, now).review_rests();
-    const bool drilled = std::ranges::count(overrides, Override::Kind::drill, &Override::kind) > 0;
-    if (drilling() && !drilled) end_drill(out, "it has expired", Severity::info, now);
+    review_rests(out, now);
+    const bool drilled = std::ranges::count(overrides_, Override::Kind::drill, &Override::kind) > 0;
+    if (drill().is_running() && !drilled) drill().end_drill(out, "it has expired", Severity::info, now);
     if (thaws) review_freezes(out, now);
 }
 
 /// A switch that stopped between its fence and its promotion would leave the database without a primary
 /// (L19).
-void Engine::State::let_fenced_switch_pass(ServiceIndex frozen, Effects& out, Now now) {
+void Overrides::let_fenced_switch_pass(ServiceIndex frozen, Effects& out, Now now) {
     const ServiceContext c = context(frozen, now);
-    const auto fenced = find_switch(services[frozen], c, [&](const Operation<Switch>& w) {
-        return !w.copy && w->is_past_fence() && moves_with(services[frozen], c, *w.initiator);
+    const auto fenced = find_switch(services()[frozen], c, [&](const Operation<Switch>& w) {
+        return !w.copy && w->is_past_fence() && moves_with(services()[frozen], c, *w.initiator);
     });
     if (!fenced) return;
-    ServiceState& initiator = services[fenced.initiator->index];
+    ServiceState& initiator = services().edit(fenced.initiator->index);
     initiator.running.pass_freeze();
-    out.services.push_back(stored(initiator, *model, now));
+    out.services.push_back(stored(initiator, model(), now));
 }
 
-void Engine::State::review_freezes(Effects& out, Now now) {
+void Overrides::review_freezes(Effects& out, Now now) {
     constexpr auto freeze_arrives_within = 2s;
-    for (ServiceState& s : services) {
-        const Service& service = model->services[s.index];
+    const DrillReport* last_drill = drill().report();
+    for (ServiceIndex index = 0; index < services().size(); ++index) {
+        const Service& service = model().services[index];
         const std::string name = service.title();
-        const Override* order = freezing(overrides, place_of(*model, service, name), now.wall);
+        const Override* order = freezing(overrides_, place_of(model(), service, name), now.wall);
         const bool freeze = order != nullptr;
-        if (freeze == s.frozen.has_value() || !s.start.served()) continue;
+        if (freeze == services()[index].frozen.has_value() || !services()[index].start.served()) continue;
+        ServiceState& s = services().edit(index);
         if (freeze) {
             // The command has ended a drill on its node, and here the answer may still be that of the drill.
-            const bool drilled = drilling() || (drill && drill->report.until == now.wall && dirty[s.index]);
-            const bool in_time = !votes || (now.wall - order->since < freeze_arrives_within && !drilled);
+            const bool drilled = drill().is_running() ||
+                                 (last_drill && last_drill->until == now.wall && services().is_marked(index));
+            const bool in_time = !votes() || (now.wall - order->since < freeze_arrives_within && !drilled);
             s.frozen = s.plan;
             s.freeze.begin(in_time);
             let_fenced_switch_pass(s.index, out, now);
@@ -448,26 +452,52 @@ void Engine::State::review_freezes(Effects& out, Now now) {
             // (L20).
             if (now.mono - s.born < 10s) s.start.reopen(true);
         }
-        out.services.push_back(stored(s, *model, now));
+        out.services.push_back(stored(s, model(), now));
     }
 }
 
 /// Maintenance quiets: what happens to something that is being worked on is told, and nobody is called.
-void Engine::State::quiet_maintenance(Effects& out, Now now) const {
+void Overrides::quiet_maintenance(Effects& out, Now now) const {
     for (Transition& t : out.transitions) {
         const bool is_outage = t.change == Change::all_down;
         if (t.severity == Severity::info || (!is_outage && (t.datacenter.empty() || !expected(t.change))))
             continue;
-        const auto index = model->find_titled(t.service);
-        const Place place = index ? place_of(*model, model->services[*index], t.service, t.datacenter)
+        const auto index = model().find_titled(t.service);
+        const Place place = index ? place_of(model(), model().services[*index], t.service, t.datacenter)
                                   : Place{"", t.datacenter, {}};
-        const bool is_planned = is_outage ? index && !services[*index].outage.all_excluded &&
+        const bool is_planned = is_outage ? index && !services()[*index].outage.all_excluded &&
                                                 maintenance_of_only_site(context(*index, now))
-                                          : maintained(overrides, place, now.wall) != nullptr;
+                                          : maintained(overrides_, place, now.wall) != nullptr;
         if (!is_planned) continue;
         t.severity = Severity::info;
         t.reason = "Under maintenance: " + as_sentence(t.reason);
     }
+}
+
+/// What an operator has ordered for a datacenter holds for it under its new name.
+void Overrides::rename_overrides(const Renamed& names, Effects& out, Now now) {
+    for (Override& o : said_before_) rename(o, names);
+    for (Override& o : overrides_) {
+        const Override before = o;
+        rename(o, names);
+        out.overrides |= o.weights != before.weights;
+        if (o.scope == before.scope) continue;
+        out.overrides = true;
+        const std::string renaming = " continues: the configuration calls it " + o.scope.datacenter + " now";
+        log_override(o, Change::override_set, override_text(before) + renaming, out, now);
+    }
+}
+
+void Overrides::add_drill(const Override& o, Effects& out) {
+    overrides_.push_back(o);
+    out.overrides = true;
+}
+
+void Overrides::remove_drill(const std::optional<std::string>& who, Effects& out, Now now) {
+    for (const Override& o : overrides_)
+        if (o.kind == Override::Kind::drill) share_end(o, who, out, now);
+    std::erase_if(overrides_, [](const Override& o) { return o.kind == Override::Kind::drill; });
+    out.overrides = true;
 }
 
 } // namespace fairway::policies

@@ -23,9 +23,6 @@ namespace {
 /// A check without a result pages this long after its next probe. One refused login needs no operator.
 constexpr Duration own_fault_may_pass = std::chrono::seconds(10);
 
-/// Nothing tells Fairway that an operator has completed the operation of a removed service.
-constexpr Duration abandonment_shown_for = std::chrono::hours(1);
-
 /// The members for which a condition holds: the one that has had it longest, and how many others.
 struct Affected {
     const MemberState* first = nullptr;
@@ -118,71 +115,68 @@ void report_members(std::span<const MemberState> members, std::vector<Alarm>& al
 } // namespace
 
 std::vector<Alarm> Engine::alarms(Now now) const {
-    std::vector<Alarm> all = all_alarms(now);
+    std::vector<Alarm> all = state_->reporter().all_alarms(now);
     std::erase_if(all, [](const Alarm& a) { return !a.muted_by.empty(); });
     return all;
 }
 
-std::vector<Alarm> Engine::all_alarms(Now now) const {
-    const State& st = *state_;
+std::vector<Alarm> Reporter::all_alarms(Now now) const {
     Report r;
-    if (st.interrupted) r.alarms.push_back(*st.interrupted);
-    for (const auto& [title, alarm] : st.abandoned)
-        if (now.mono - alarm.since < abandonment_shown_for) r.alarms.push_back(alarm);
-    if (st.doubt.active)
-        r.alarms.push_back(
-            make_alarm(AlarmId::self_doubt,
-                       "Nearly all probes time out, so this name server may be isolated. Timeouts cause no "
-                       "failover.",
-                       st.doubt.since));
-    if (st.doubt.references_silent) {
-        r.alarms.push_back(make_alarm(AlarmId::references_silent,
-                                      "None of the references responds (self_doubt.references).",
-                                      st.doubt.references_since));
-        // A node that has the Internet pages of it as `site_offline`.
-        r.alarms.back().quiet = st.votes && offline_since(st.votes.places.names[st.votes.places.own],
-                                                          st.votes, *st.model, st.binding->references);
-    }
-    if (const auto window = hold_window(st.model->rules, now.wall))
+    if (interrupted_) r.alarms.push_back(*interrupted_);
+    removed().report_abandoned(r, now);
+    doubt().report_doubt(r);
+    if (const auto window = hold_window(model().rules, now.wall))
         r.alarms.push_back(make_alarm(AlarmId::hold_window, window->text(), now.at(window->since)));
-    const RelevantOverrides relevant(st.overrides);
-    for (const ServiceState& s : st.services)
-        add_service_alarms(r.alarms, s, relevant.narrowed_for_alarms(st.context(s.index, now)));
-    st.report_aliases(r);
-    st.report_weights(r, now);
-    report_members(st.members, r.alarms, st.started, now, [&](ServiceIndex s) { return st.context(s, now); });
-    std::ranges::move(flaky_target_alarms(*st.model, st.members, st.services, r.alarms, now.mono),
+    const RelevantOverrides relevant(overrides());
+    for (const ServiceState& s : services())
+        add_service_alarms(r.alarms, s, relevant.narrowed_for_alarms(context(s.index, now)));
+    aliases().report_aliases(r);
+    overrides().report_weights(r, now);
+    report_members(targets(), r.alarms, started(), now, [&](ServiceIndex s) { return context(s, now); });
+    std::ranges::move(flaky_target_alarms(model(), targets(), services(), r.alarms, now.mono),
                       std::back_inserter(r.alarms));
-    std::ranges::move(certificate_alarms(st.members, st.started, now), std::back_inserter(r.alarms));
-    if (st.votes) {
-        st.report_nodes(r, now);
-        st.report_runbook(r);
-        st.report_disputes(r, now);
+    std::ranges::move(certificate_alarms(targets(), started(), now), std::back_inserter(r.alarms));
+    if (votes()) {
+        voting().report_nodes(r, now);
+        voting().report_runbook(r);
+        voting().report_disputes(r, now);
     }
-    for (const auto& [service, elsewhere] : st.votes.switches) {
+    for (const auto& [service, elsewhere] : peer_switches().operations().switches) {
         const Switch& w = elsewhere.is;
-        const auto index = st.model->find_titled(service);
+        const auto index = model().find_titled(service);
         if (!index || !w.waits()) continue;
-        const ServiceState& s = st.services[*index];
-        const ServiceContext c = st.context(*index, now);
+        const ServiceState& s = services()[*index];
+        const ServiceContext c = context(*index, now);
         if (!s.running && void_reason(w, s, c).empty())
             r.alarms.push_back(make_alarm(AlarmId::approval,
                                           waiting_text(w, danger_of(s, c, w, claims_of(s, c))),
                                           now.at(w.step_since), service, w.to));
     }
-    if (!st.drill || !st.drill->report.running) return std::move(r.alarms);
-    const DrillReport& drill = st.drill->report;
+    if (!drill().is_running()) return std::move(r.alarms);
+    const DrillReport& played = *drill().report();
     for (Alarm& a : r.alarms) {
-        const auto s = a.datacenter.empty() ? st.model->find_titled(a.service) : std::nullopt;
-        const bool of_service = s && st.model->endpoint_in(st.model->services[*s], drill.datacenter);
-        a.drill = a.since >= drill.begun && (a.datacenter == drill.datacenter || of_service);
+        const auto s = a.datacenter.empty() ? model().find_titled(a.service) : std::nullopt;
+        const bool of_service = s && model().endpoint_in(model().services[*s], played.datacenter);
+        a.drill = a.since >= played.begun && (a.datacenter == played.datacenter || of_service);
         if (a.drill) a.text = "Drill: " + a.text;
     }
-    const auto ordered = std::ranges::find(st.overrides, Override::Kind::drill, &Override::kind);
-    r.alarms.push_back(make_alarm(AlarmId::drill, "", drill.begun, "", drill.datacenter));
-    if (ordered != st.overrides.end()) r.alarms.back().text = deed(*ordered, drill.datacenter, now.wall);
+    const auto ordered = std::ranges::find(overrides(), Override::Kind::drill, &Override::kind);
+    r.alarms.push_back(make_alarm(AlarmId::drill, "", played.begun, "", played.datacenter));
+    if (ordered != overrides().end()) r.alarms.back().text = deed(*ordered, played.datacenter, now.wall);
     r.alarms.back().drill = true;
     return std::move(r.alarms);
+}
+
+void Reporter::note_mistake(const Mistake& mistake, Effects& out, Now now) {
+    const std::string text = "an internal error in Fairway has interrupted a decision (" +
+                             to_string(mistake) + "). Restart fairwayd, and report this message";
+    if (!interrupted_ || interrupted_->text != as_sentence(text)) {
+        interrupted_ = make_alarm(AlarmId::internal_fault, text, now.mono);
+        out.transitions.push_back({.change = Change::internal_fault,
+                                   .severity = Severity::critical,
+                                   .reason = text,
+                                   .decided = now.mono});
+    }
 }
 
 } // namespace fairway::policies

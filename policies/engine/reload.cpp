@@ -1,5 +1,5 @@
 // A reload or an update: what an unchanged service knew, decided and answered goes over to the new model.
-#include "policies/engine/record_sync.hpp"
+#include "policies/engine/state.hpp"
 #include "policies/service/start/unheard.hpp"
 
 #include <algorithm>
@@ -63,7 +63,7 @@ std::string joined(const std::set<std::string>& sites) {
 
 /// A reload that takes a site out of a service changes its answer: that has a transition too.
 void tell_reloaded(Effects& out, const Model& old_model, std::span<const std::set<std::string>> old_sites,
-                   const Model& model, const std::vector<ServiceState>& services, bool reload, Now now) {
+                   const Model& model, std::span<const ServiceState> services, bool reload, Now now) {
     std::set<std::string> told;
     for (const Transition& t : out.transitions)
         if (t.change == Change::plan_changed) told.insert(t.service);
@@ -182,67 +182,54 @@ void carry_over(ServiceState& s, ServiceIndex index, const Handover& models, Now
 }
 
 void Engine::State::take_over(BoundModel next, bool reload, Effects& out, Now now) {
-    const ModelPtr old = model;
+    const ModelPtr old = aliases().shared_model();
     struct Previous {
         std::vector<ServiceState> services;
-        std::shared_ptr<const Binding> binding;
-        std::shared_ptr<const std::vector<Member>> told;
+        Discarded binding;
     };
-    const auto previous = std::make_shared<Previous>(Previous{.binding = binding, .told = told});
+    const auto previous = std::make_shared<Previous>(Previous{.binding = targets().shared_binding()});
     out.discarded = previous;
     std::vector<std::set<std::string>> old_sites;
-    old_sites.reserve(services.size());
-    for (const ServiceState& s : services) old_sites.push_back(sites_of(s.plan, *old, s.index));
-    detach_hooks(now);
-    std::vector<Removed> removed = reload ? take_operations(*next.model, now) : std::vector<Removed>();
+    old_sites.reserve(services().size());
+    for (const ServiceState& s : services()) old_sites.push_back(sites_of(s.plan, *old, s.index));
+    services().detach_hooks(now);
+    std::vector<RemovedService> orphans =
+        reload ? removed().take_operations(*next.model, now) : std::vector<RemovedService>();
     previous->services = adopt(std::move(next), {}, now, old.get(), reload);
-    for (Removed& one : removed) bequeath(std::move(one), *old, out, now);
-    attach_hooks();
-    RecordSync(*this, out, now).join_cluster();
-    if (reload) forget_removed(out, now);
-    out.aliases = !aliases.empty();
-    for (const MemberState& m : members) // what is looked at in another way from now on has its old role
+    for (RemovedService& one : orphans) removed().bequeath(std::move(one), *old, out, now);
+    services().attach_hooks();
+    record_sync().join_cluster(out, now);
+    if (reload) removed().forget_removed(out, now);
+    out.aliases = !aliases().all().empty();
+    for (const MemberState& m : targets()) // what is looked at in another way from now on has its old role
         if (m.health.claim.known && m.health.last.begun == Instant{})
             out.members.push_back(record_of(m, now));
-    for (const Service& s : model->services)
-        if (drilling() && !old->find_service(s.name)) drill->spared.insert(s.name);
-    review_doubt(out, now);
+    drill().spare_new_services(*old);
+    doubt().review(out, now);
     out.append(settle(now));
-    store_adapted(*old, out, now);
-    tell_reloaded(out, *old, old_sites, *model, services, reload, now);
-}
-
-/// A start recognizes a renamed datacenter by the layout in the records, so that has to be the current one.
-/// A frozen plan also changes with the classes of the clients.
-void Engine::State::store_adapted(const Model& old, Effects& out, Now now) const {
-    for (const ServiceState& s : services) {
-        const Service& service = model->services[s.index];
-        const auto before = old.find_titled(service.title());
-        const bool is_reassigned = s.frozen && !old.clients.is(model->clients);
-        if (before && (is_reassigned || !keeps_layout(old, old.services[*before], *model, service)))
-            out.services.push_back(stored(s, *model, now));
-    }
+    services().store_adapted(*old, out, now);
+    tell_reloaded(out, *old, old_sites, model(), services(), reload, now);
 }
 
 Effects Engine::reload(BoundModel next, Now now) {
     State& st = *state_;
     Effects all = st.step(now, [&](Effects& out) {
-        if (st.drilling()) st.end_drill(out, "the configuration was reloaded", Severity::info, now);
-        const Renamed names = renamed(*st.model, *next.model);
-        st.rename_overrides(names, out, now);
-        for (auto& [service, elsewhere] : st.votes.switches) rename(elsewhere.is, names);
-        for (auto& [service, returning] : st.votes.rejoins) rename(returning.is, names);
-        st.about_to_fall.clear(); // the next look at each brings it back
+        if (st.drill().is_running())
+            st.drill().end_drill(out, "the configuration was reloaded", Severity::info, now);
+        const Renamed names = renamed(st.model(), *next.model);
+        st.overrides().rename_overrides(names, out, now);
+        st.peer_switches().rename_copies(names);
+        st.doubt().forget_suspects(); // The next probe of each brings it back.
         st.take_over(std::move(next), true, out, now);
     });
-    st.publish_all(all);
+    st.services().publish_all(all);
     return all;
 }
 
 Effects Engine::update(BoundModel next, Now now) {
     Effects all =
         state_->step(now, [&](Effects& out) { state_->take_over(std::move(next), false, out, now); });
-    state_->publish_all(all);
+    state_->services().publish_all(all);
     return all;
 }
 

@@ -1,6 +1,6 @@
 // What the facts of a passing database come to: its primary's samples, its lag, and what it testifies (L15,
 // L16).
-#include "policies/engine/state.hpp"
+#include "policies/engine/parts.hpp"
 #include "policies/service/database/data_risk.hpp"
 #include "policies/service/database/systems.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -183,13 +183,13 @@ std::optional<Lag> hearsay(PrimaryTracks& tracks, const MemberState& m, const Ob
 
 } // namespace
 
-void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now) {
+void Positions::measure_lag(MemberState& m, const Observation& seen, Now now) {
     const Facts& f = *seen.facts;
     const bool positions = reports_position(m.spec, f);
     if (m.services.empty() || (!positions && !f.lag)) return; // one that reports nothing keeps what it had
     const auto follows =
-        std::ranges::find_if(m.services, [&](auto s) { return services[s].followed.has_value(); });
-    const ServiceState& s = services[follows == m.services.end() ? m.services.front() : *follows];
+        std::ranges::find_if(m.services, [&](auto s) { return services()[s].followed.has_value(); });
+    const ServiceState& s = services()[follows == m.services.end() ? m.services.front() : *follows];
     const ServiceContext c = context(s.index, now);
     if (!positions) {
         // Many products count the time since their primary died, in which nothing was written.
@@ -200,7 +200,7 @@ void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now
     }
     const Peers peers(c, m, f);
     const MemberState* primary = peers.primary(s);
-    PrimaryTrack* track = primary ? &tracks[{f.system, track_name(primary->spec)}] : nullptr;
+    PrimaryTrack* track = primary ? &tracks_[{f.system, track_name(primary->spec)}] : nullptr;
     const auto before = std::exchange(m.lag, std::nullopt);
     // A further database of the followed datacenter has its own epochs.
     const bool further =
@@ -214,16 +214,16 @@ void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now
     }
     if (m.lag && is_silence(primary->health.last.reason))
         m.lag = behind_unseen_primary(*m.lag, before, m.replication->testimony);
-    if (!m.lag && !m.replication->ahead) m.lag = hearsay(tracks, m, seen);
+    if (!m.lag && !m.replication->ahead) m.lag = hearsay(tracks_, m, seen);
 }
 
-void Engine::State::note_facts(MemberState& m, const Observation& seen, Now now) {
+void Positions::note_facts(MemberState& m, const Observation& seen, Now now) {
     const Facts& f = *seen.facts;
     const bool primary = f.role == Role::primary, positions = reports_position(m.spec, f);
     // A standby that receives nothing may report the epoch of an old checkpoint.
     if (f.role == Role::standby && f.epoch)
         m.follows_epoch = f.receives == false ? std::max(m.follows_epoch, f.epoch) : f.epoch;
-    if (primary && positions) sample_primary(tracks, m, seen);
+    if (primary && positions) sample_primary(tracks_, m, seen);
     m.replication.edit().unapplied.reset();
     m.replication.edit().ahead = false;
     if (primary) m.lag.reset();
@@ -257,7 +257,7 @@ void Engine::State::note_facts(MemberState& m, const Observation& seen, Now now)
     else if (f.replicates) m.unlinked.reset();
 }
 
-MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation& seen, Now now) {
+MemberHealth::Facts Positions::judge_facts(MemberState& m, const Observation& seen, Now now) {
     const Facts& f = *seen.facts;
     // Most targets report a certificate at most, and need no memory for their replication.
     if (m.replication.is_allocated() || f != Facts{.certificate_ends = f.certificate_ends})
@@ -281,19 +281,19 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
 
 /// A primary may be lost before the next process has probed it. Its sample is left out if replication had
 /// broken by then, because that process would not know since when.
-Effects Engine::hand_over(Now now) const {
+Effects Positions::hand_over(Now now) const {
     std::map<std::string_view, Instant> first_cut; // by system
-    for (const MemberState& m : state_->members)
+    for (const MemberState& m : targets())
         if (const auto& cut = m.replication->cut) {
             Instant& first = first_cut.try_emplace(m.health.claim.system, *cut).first->second;
             first = std::min(first, *cut);
         }
     Effects out;
-    for (const MemberState& m : state_->members) {
+    for (const MemberState& m : targets()) {
         const RoleTrack& claim = m.health.claim;
         if (claim.known != Role::primary || m.fallen) continue;
-        const auto found = state_->tracks.find({claim.system, track_name(m.spec)});
-        if (found == state_->tracks.end()) continue;
+        const auto found = tracks_.find({claim.system, track_name(m.spec)});
+        if (found == tracks_.end()) continue;
         const PrimaryTrack& track = found->second;
         const auto sampled = track.newest();
         const auto cut = first_cut.find(claim.system);
@@ -304,14 +304,26 @@ Effects Engine::hand_over(Now now) const {
     return out;
 }
 
-void Engine::State::forget_tracks() {
+void Positions::forget_tracks() {
     std::set<std::string> unprobed;
-    for (const auto& [key, track] : tracks) unprobed.insert(key.second);
-    for (const MemberState& m : members) {
+    for (const auto& [key, track] : tracks_) unprobed.insert(key.second);
+    for (const MemberState& m : targets()) {
         if (unprobed.empty()) return;
         unprobed.erase(track_name(m.spec));
     }
-    std::erase_if(tracks, [&](const auto& track) { return unprobed.contains(track.first.second); });
+    std::erase_if(tracks_, [&](const auto& track) { return unprobed.contains(track.first.second); });
+}
+
+void Positions::restore_sample(const MemberState& m, const MemberRecord::Sample& sample, Now now) {
+    tracks_[{m.health.claim.system, track_name(m.spec)}].sample(now.at(sample.at), sample.position,
+                                                                m.health.claim.epoch, sample.log);
+}
+
+/// A real loss during a drill needs the real lag for its failover (L16).
+void Positions::sample_during_drill(const MemberState& m, const Observation& seen) {
+    const Facts& f = *seen.facts;
+    if (seen.outcome == Outcome::pass && f.role == Role::primary && !m.fallen && reports_position(m.spec, f))
+        tracks_[{f.system, track_name(m.spec)}].sample(seen.ended, *f.position, f.epoch, f.log);
 }
 
 } // namespace fairway::policies

@@ -2,8 +2,8 @@
 #include "config/message.hpp"
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
+#include "policies/engine/parts.hpp"
 #include "policies/engine/report_parts.hpp"
-#include "policies/engine/state.hpp"
 #include "policies/service/answer/load.hpp"
 #include "policies/service/database/claims.hpp"
 #include "policies/service/database/cold.hpp"
@@ -436,57 +436,53 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     return stake;
 }
 
-Report Engine::report(Now now) const { return report(now, {}); }
-
-Report Engine::report(Now now, Report earlier) const {
-    const State& st = *state_;
-    Report r{.at = now, .doubt = st.doubt.active, .overrides = st.overrides};
+Report Reporter::report(Now now, Report earlier) const {
+    Report r{.at = now, .doubt = doubt().is_active(), .overrides = {overrides().begin(), overrides().end()}};
     for (Alarm& a : all_alarms(now)) (a.muted_by.empty() ? r.alarms : r.muted).push_back(std::move(a));
-    if (st.drill) r.drill = st.drill->report;
-    if (const auto home = st.model->node.datacenter) r.node_datacenter = st.model->datacenters[*home].name;
-    r.clients.files = st.model->clients->files;
-    r.turns = st.turns_taken;
-    const bool continues = earlier.turns > st.adopted_at;
-    r.services = continues ? std::move(earlier.services) : std::vector<ServiceReport>(st.services.size());
-    r.members = continues ? std::move(earlier.members) : std::vector<MemberReport>(st.members.size());
+    if (const DrillReport* last = drill().report()) r.drill = *last;
+    if (const auto home = model().node.datacenter) r.node_datacenter = model().datacenters[*home].name;
+    r.clients.files = model().clients->files;
+    r.turns = services().turns_taken();
+    const bool continues = services().has_same_numbers_since(earlier.turns);
+    r.services = continues ? std::move(earlier.services) : std::vector<ServiceReport>(services().size());
+    r.members = continues ? std::move(earlier.members) : std::vector<MemberReport>(targets().size());
     std::unordered_set<std::string_view> alarmed;
     for (const Alarm& a : r.alarms) alarmed.insert(a.service);
     std::vector<ServiceContext> contexts;
     std::vector<ServiceIndex> changed;
-    const RelevantOverrides relevant(st.overrides);
-    contexts.reserve(st.services.size());
-    for (const ServiceState& s : st.services) {
-        const ServiceContext& c = contexts.emplace_back(st.context(s.index, now));
+    const RelevantOverrides relevant(overrides());
+    contexts.reserve(services().size());
+    for (const ServiceState& s : services()) {
+        const ServiceContext& c = contexts.emplace_back(context(s.index, now));
         ServiceReport& entry = r.services[s.index];
-        if (continues && st.last_turns[s.index] <= earlier.turns && is_at_rest(entry, c) &&
+        if (continues && services().last_turn(s.index) <= earlier.turns && is_at_rest(entry, c) &&
             !alarmed.contains(entry.name))
             continue;
         entry = report_of(s, relevant.narrowed(c));
         changed.push_back(s.index);
     }
-    r.datacenters = datacenter_loads(*st.model, contexts, r.services);
-    r.loads = load_reports(*st.model, contexts);
-    for (MemberSlot slot = 0; slot < st.members.size(); ++slot) {
-        const MemberState& m = st.members[slot];
+    r.datacenters = datacenter_loads(model(), contexts, r.services);
+    r.loads = load_reports(model(), contexts);
+    for (MemberSlot slot = 0; slot < targets().size(); ++slot) {
+        const MemberState& m = targets()[slot];
         MemberReport& entry = r.members[slot];
         const auto has_changed = [&](ServiceIndex s) { return std::ranges::binary_search(changed, s); };
         if (continues && is_at_rest(entry, m) && std::ranges::none_of(m.services, has_changed)) {
             note_newest_probe(entry, m);
             continue;
         }
-        entry = report_of(m, st.started);
+        entry = report_of(m, started());
         entry.cold = rests(m, [&](ServiceIndex s) { return contexts[s]; });
         if (m.lag) entry.lag = member_lag(m, contexts);
         for (ServiceIndex s : m.services) entry.services.push_back(r.services[s].name);
     }
-    st.report_votes(r, now);
-    st.report_switches(r, now);
+    voting().report_votes(r, now);
+    peer_switches().report_switches(r, now);
     for (const ServiceIndex s : changed)
-        r.services[s].switched_with = switched_with(r, st.services[s], contexts[s]);
-    share_prospects(r, contexts, st.databases);
+        r.services[s].switched_with = switched_with(r, services()[s], contexts[s]);
+    share_prospects(r, contexts, services().databases());
     for (const ServiceIndex s : changed)
-        r.services[s].fails_over =
-            r.services[s].coming_failover || runs_failover(st.services[s], contexts[s]);
+        r.services[s].fails_over = r.services[s].coming_failover || runs_failover(services()[s], contexts[s]);
     return r;
 }
 

@@ -1,8 +1,8 @@
 // The state of one service raises these alarms.
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
+#include "policies/engine/parts.hpp"
 #include "policies/engine/report_parts.hpp"
-#include "policies/engine/state.hpp"
 #include "policies/report/alarms.hpp"
 #include "policies/service/answer/frozen_addresses.hpp"
 #include "policies/service/answer/load.hpp"
@@ -496,15 +496,15 @@ class Alarms {
 
 } // namespace
 
-void Engine::review_readiness(Now now) {
-    for (ServiceState& s : state_->services) {
-        if (why_not_ready(s, state_->context(s.index, now)).empty()) s.not_ready_since.reset();
-        else if (!s.not_ready_since) s.not_ready_since = now.mono;
-    }
-}
-
 void add_service_alarms(std::vector<Alarm>& out, const ServiceState& s, const ServiceContext& c) {
     Alarms(out, s, c).collect();
+}
+
+void Services::review_readiness(Now now) {
+    for (ServiceState& s : services_) {
+        if (why_not_ready(s, context(s.index, now)).empty()) s.not_ready_since.reset();
+        else if (!s.not_ready_since) s.not_ready_since = now.mono;
+    }
 }
 
 } // namespace fairway::policies

@@ -3,7 +3,7 @@
 // An override is known by its instance. What has ended is kept for a while, or a node that was away would
 // bring it back.
 #include "config/fingerprint.hpp"
-#include "policies/engine/record_sync.hpp"
+#include "policies/engine/parts.hpp"
 #include "policies/service/overrides/rulings.hpp"
 #include "policies/service/overrides/steering.hpp"
 
@@ -49,76 +49,72 @@ bool at_once(const Override& a, const Override& b) { return !was_set_after(a, b)
 
 } // namespace
 
-void RecordSync::share(Override& o, const SetOverride& set) {
+void Overrides::share(Override& o, const SetOverride& set, Effects& out, Now now) {
     o.forced = set.force;
     o.this_node = set.this_node; // it counts if this node joins a cluster later
-    if (!votes_) return;
-    o.instance = instance_of(o, model_.node.name, now_);
+    if (!votes()) return;
+    o.instance = instance_of(o, model().node.name, now);
     if (o.kind == Override::Kind::weight)
-        o.instance.insert(0, rank_of_weights(votes_.hears_most_places(), now_.wall));
+        o.instance.insert(0, rank_of_weights(votes().hears_most_places(), now.wall));
     for (const Override& other : overrides_) o.beside.push_back(other.instance);
-    if (is_shared(o)) outgoing_.overrides.push_back(o);
+    if (is_shared(o)) out.message.records.overrides.push_back(o);
 }
 
-void RecordSync::share_step(const Override& o) {
-    if (votes_ && is_shared(o) && !o.instance.empty()) outgoing_.overrides.push_back(o);
+void Overrides::share_step(const Override& o, Effects& out) {
+    if (votes() && is_shared(o) && !o.instance.empty()) out.message.records.overrides.push_back(o);
 }
 
 /// Overrides from the time when this node was alone hold for its cluster, too.
-void RecordSync::join_cluster() {
-    engine_.rename_overrides(engine_.other_names, out_, now_);
-    if (!votes_) return;
-    votes_.owes_announcement = true;
-    outgoing_.documents.push_back(layout_document(engine_));
+void Overrides::share_earlier_overrides(Effects& out) {
     for (Override& o : overrides_) {
         if (!o.instance.empty() || o.kind == Override::Kind::drill) continue;
         for (const Override& other : overrides_)
             if (!other.instance.empty()) o.beside.push_back(other.instance);
         o.instance =
-            instance_of(o, model_.node.name, {.mono = {}, .wall = o.since}); // the same after a crash
-        out_.overrides = true;
-        if (is_shared(o)) outgoing_.overrides.push_back(o);
+            instance_of(o, model().node.name, {.mono = {}, .wall = o.since}); // the same after a crash
+        out.overrides = true;
+        if (is_shared(o)) out.message.records.overrides.push_back(o);
     }
 }
 
-void RecordSync::share_end(const Override& o, const std::optional<std::string>& who) {
-    if (!votes_ || o.instance.empty()) return;
+void Overrides::share_end(const Override& o, const std::optional<std::string>& who, Effects& out, Now now) {
+    if (!votes() || o.instance.empty()) return;
     Override end = o;
     end.ended = true;
     end.ended_by = who.value_or("");
     end.unsure = false;
-    end.since = now_.wall;
+    end.since = now.wall;
     end.beside.clear();
     for (const Override& other : overrides_)
         if (who && who != ended_by_conflict && other.kind == Override::Kind::freeze)
             end.beside.push_back(other.instance);
     end.expires =
-        std::min(end.expires, now_.wall); // a version that does not know of endings lets it go as well
-    std::erase_if(engine_.ended, [&](auto& e) { return e.since + endings_kept < now_.wall; });
-    std::erase_if(engine_.ended, [&](const Override& known) { return known.instance == end.instance; });
-    engine_.ended.push_back(end);
-    if (is_shared(o)) outgoing_.overrides.push_back(std::move(end));
+        std::min(end.expires, now.wall); // a version that does not know of endings lets it go as well
+    std::erase_if(ended_, [&](auto& e) { return e.since + endings_kept < now.wall; });
+    std::erase_if(ended_, [&](const Override& known) { return known.instance == end.instance; });
+    ended_.push_back(end);
+    if (is_shared(o)) out.message.records.overrides.push_back(std::move(end));
 }
 
-void RecordSync::add_overrides(const State& engine, RecordSet& all) {
-    for (const Override& o : engine.overrides)
+void Overrides::add_overrides(RecordSet& all) const {
+    for (const Override& o : overrides_)
         if (is_shared(o) && !o.instance.empty()) all.overrides.push_back(o);
-    for (const Override& o : engine.ended)
+    for (const Override& o : ended_)
         if (is_shared(o)) all.overrides.push_back(o);
 }
 
 /// Ends an override that has lost against one that was set at the same time.
-void RecordSync::discard(const Override& o, const Override::Weights& in_favor_of) {
-    if (o.weights == in_favor_of) return share_end(o);
-    share_end(o, ended_by_conflict);
-    engine_.discarded_weights.insert_or_assign(o.id, State::DiscardedWeights{o, now_});
+void Overrides::discard(const Override& o, const Override::Weights& in_favor_of, Effects& out, Now now) {
+    if (o.weights == in_favor_of) return share_end(o, {}, out, now);
+    share_end(o, ended_by_conflict, out, now);
+    discarded_weights_.insert_or_assign(o.id, DiscardedWeights{o, now});
 }
 
 /// Whether an operator has reset, on this side of a partition, the weights that `o` has replaced on the other
 /// side, and that command ranks higher.
-bool RecordSync::loses_to_reset(const Override& o) const {
-    return o.kind == Override::Kind::weight && std::ranges::any_of(engine_.ended, [&](const Override& end) {
-               const bool majority = votes_.majority_since && *votes_.majority_since <= now_.at(end.since);
+bool Overrides::loses_to_reset(const Override& o, Now now) const {
+    return o.kind == Override::Kind::weight && std::ranges::any_of(ended_, [&](const Override& end) {
+               const bool majority = votes().majority_since && *votes().majority_since <= now.at(end.since);
                return end.id == o.id && is_ended_by_operator(end) && was_set_after(o, end) &&
                       rank_of_weights(majority, end.since) > o.instance;
            });
@@ -126,60 +122,59 @@ bool RecordSync::loses_to_reset(const Override& o) const {
 
 /// Whether a minority has set weights that this node, which has had a majority since then, would refuse now,
 /// while the configured ones lead to a healthy site. A shift pauses instead.
-bool RecordSync::loses_to_failure(const Override& o) const {
+bool Overrides::loses_to_failure(const Override& o, Now now) const {
     return o.kind == Override::Kind::weight && o.instance.starts_with(of_minority) && !o.forced &&
-           o.step >= steps_of(o) && votes_.majority_since && *votes_.majority_since <= now_.at(o.since) &&
-           !engine_.judge_weights(o.scope, o.weights, false, now_).accepted &&
-           engine_.judge_weights(o.scope, {}, false, now_).accepted;
+           o.step >= steps_of(o) && votes().majority_since && *votes().majority_since <= now.at(o.since) &&
+           !judge_weights(o.scope, o.weights, false, now).accepted &&
+           judge_weights(o.scope, {}, false, now).accepted;
 }
 
 /// True: what is in force is another. `whole`: a node has sent it with all that it has in force.
-bool RecordSync::take_override(const Override& o, bool whole) {
+bool Overrides::take_override(const Override& o, bool whole, Effects& out, Now now) {
     const auto same = [&](const Override& other) { return other.instance == o.instance; };
     const auto mine = std::ranges::find_if(overrides_, same);
-    const auto past = std::ranges::find_if(engine_.ended, same);
+    const auto past = std::ranges::find_if(ended_, same);
     const auto settle_conflict = [&] { // by a later command
-        if (const auto lost = engine_.discarded_weights.find(o.id);
-            lost != engine_.discarded_weights.end() && o.since > lost->second.when.wall)
-            engine_.discarded_weights.erase(lost);
+        if (const auto lost = discarded_weights_.find(o.id);
+            lost != discarded_weights_.end() && o.since > lost->second.when.wall)
+            discarded_weights_.erase(lost);
     };
     if (o.ended) {
         if (is_ended_by_operator(o)) settle_conflict();
         const std::string ended_there = o.ended_by.empty()
                                             ? " has ended on another name server"
                                             : " was ended on another name server by " + o.ended_by;
-        const bool recent = mine != overrides_.end() || o.since + endings_kept >= now_.wall;
-        if (past == engine_.ended.end() && o.ended_by == ended_by_conflict)
-            engine_.discarded_weights.insert_or_assign(
-                o.id, State::DiscardedWeights{o, {now_.at(o.since), o.since}});
-        if (past == engine_.ended.end() && recent) engine_.ended.push_back(o), out_.overrides = true;
+        const bool recent = mine != overrides_.end() || o.since + endings_kept >= now.wall;
+        if (past == ended_.end() && o.ended_by == ended_by_conflict)
+            discarded_weights_.insert_or_assign(o.id, DiscardedWeights{o, {now.at(o.since), o.since}});
+        if (past == ended_.end() && recent) ended_.push_back(o), out.overrides = true;
         if (mine == overrides_.end()) return false;
-        if (mine->expires <= now_.wall + expires_alike && (!mine->overdue || o.ended_by.empty()))
+        if (mine->expires <= now.wall + expires_alike && (!mine->overdue || o.ended_by.empty()))
             return false; // This node decides on its expiry.
         if (o.kind == Override::Kind::drill) {
             const Severity severity = o.ended_by == ended_by_failure ? Severity::warning : Severity::info;
-            engine_.end_drill(out_, "it" + ended_there, severity, now_);
+            drill().end_drill(out, "it" + ended_there, severity, now);
             return true;
         }
         overrides_.erase(mine);
-        log_override(o, Change::override_ended, override_text(o) + ended_there, out_, now_);
+        log_override(o, Change::override_ended, override_text(o) + ended_there, out, now);
         return true;
     }
-    if (past != engine_.ended.end()) { // it was away when this one ended
-        outgoing_.overrides.push_back(*past);
+    if (past != ended_.end()) { // it was away when this one ended
+        out.message.records.overrides.push_back(*past);
         return false;
     }
     if (o.unsure) return false;
-    if (mine != overrides_.end() && std::erase_if(engine_.said_before, same) > 0) {
+    if (mine != overrides_.end() && std::erase_if(said_before_, same) > 0) {
         const bool open_ended = mine->open_ended;
         *mine = o; // Our own clock is not proved yet.
         mine->open_ended |= open_ended;
-        keep_open(*mine, now_);
+        keep_open(*mine, now);
         return true;
     }
-    if (mine != overrides_.end() && mine->scope != o.scope && model_.find_datacenter(o.scope.datacenter) &&
-        !model_.find_datacenter(mine->scope.datacenter)) { // ours has a name that only an older node knew
-        engine_.rename_overrides({{mine->scope.datacenter, o.scope.datacenter}}, out_, now_);
+    if (mine != overrides_.end() && mine->scope != o.scope && model().find_datacenter(o.scope.datacenter) &&
+        !model().find_datacenter(mine->scope.datacenter)) { // ours has a name that only an older node knew
+        rename_overrides({{mine->scope.datacenter, o.scope.datacenter}}, out, now);
         return true;
     }
     if (mine != overrides_.end() && o.step > mine->step) {
@@ -193,20 +188,20 @@ bool RecordSync::take_override(const Override& o, bool whole) {
         if (mine->open_ended || (!o.open_ended && o.expires >= mine->expires)) return false;
         mine->expires = o.expires;
         mine->open_ended = o.open_ended;
-        out_.overrides = true;
+        out.overrides = true;
         return true;
     }
     const auto rival = std::ranges::find(overrides_, o.id, &Override::id);
     const bool overdue = whole && o.kind == Override::Kind::weight && rival == overrides_.end();
-    if (o.expires <= now_.wall && !overdue) return false;
+    if (o.expires <= now.wall && !overdue) return false;
     if (o.kind == Override::Kind::drill) {
         // Whoever cannot take part ends it for all: something real needs the site, or an eye on it.
-        if (engine_.doubt.active || engine_.drilling()) share_end(o, ended_by_failure);
-        else engine_.begin_drill(o, out_, now_);
+        if (doubt().is_active() || drill().is_running()) share_end(o, ended_by_failure, out, now);
+        else drill().begin_drill(o, out, now);
         return true;
     }
-    if (rival == overrides_.end() && (loses_to_reset(o) || loses_to_failure(o))) {
-        discard(o, {});
+    if (rival == overrides_.end() && (loses_to_reset(o, now) || loses_to_failure(o, now))) {
+        discard(o, {}, out, now);
         return false;
     }
     settle_conflict();
@@ -215,8 +210,8 @@ bool RecordSync::take_override(const Override& o, bool whole) {
         const bool loses =
             conflict ? rival->instance > o.instance : is_shared(*rival) && was_set_after(*rival, o);
         const Override &loser = loses ? o : *rival, &winner = loses ? *rival : o;
-        if (conflict) discard(loser, winner.weights);
-        else share_end(loser);
+        if (conflict) discard(loser, winner.weights, out, now);
+        else share_end(loser, {}, out, now);
         if (loses) return false;
         overrides_.erase(rival);
     }
@@ -226,13 +221,13 @@ bool RecordSync::take_override(const Override& o, bool whole) {
                      o.reason +
                      (o.weights.empty() ? "" : " (" + weights_text(o.weights) + shift_text(o) + ")") +
                      (o.open_ended ? "" : ", until " + fairway::to_string(o.expires)),
-                 out_, now_);
+                 out, now);
     return true;
 }
 
 /// A node that is unsure takes the others' set as a whole. It records no end, since a third node may know
 /// better.
-bool RecordSync::drop_unsure(std::span<const Override> theirs) {
+bool Overrides::drop_unsure(std::span<const Override> theirs, Effects& out, Now now) {
     const auto unknown = [&](const Override& o) {
         return o.unsure && is_shared(o) && !o.instance.empty() && o.kind != Override::Kind::drill &&
                std::ranges::find(theirs, o.instance, &Override::instance) == theirs.end();
@@ -240,57 +235,34 @@ bool RecordSync::drop_unsure(std::span<const Override> theirs) {
     for (const Override& o : overrides_)
         if (unknown(o))
             log_override(o, Change::override_ended,
-                         override_text(o) + " ended while this name server was disconnected", out_, now_);
+                         override_text(o) + " ended while this name server was disconnected", out, now);
     return std::erase_if(overrides_, unknown) > 0;
 }
 
-/// What a person has ordered with --while-frozen passes the same freeze on every node.
-void RecordSync::thaw_for(const Override& o) {
-    if ((o.kind >= Override::Kind::freeze && !o.steers()) || o.beside.empty()) return;
-    for (const ServiceIndex s : engine_.touched({SetOverride{.scope = o.scope}})) {
-        const Override* freeze = engine_.services[s].frozen ? freezing_override(context(s)) : nullptr;
-        engine_.services[s].freeze.thaw_if(freeze && std::ranges::count(o.beside, freeze->instance) > 0);
-    }
-}
-
-/// The other nodes do not know of a freeze with --this-node, so their moves wait for its end.
-bool RecordSync::frozen_here(ServiceIndex s) const {
-    const Override* freeze = engine_.services[s].frozen ? freezing_override(context(s)) : nullptr;
-    return freeze && freeze->this_node;
-}
-
-/// A move on another node counts under a freeze as well, for the service and for its group.
-void RecordSync::thaw_once(ServiceIndex moved, EndpointIndex to) {
-    const auto& frozen = engine_.services[moved].frozen;
-    if (!frozen || std::ranges::count(frozen->choices, to, &Choice::endpoint) > 0) return;
-    for (const ServiceIndex s : engine_.touched({Move{.service = model_.services[moved].title()}}))
-        engine_.services[s].freeze.thawed = engine_.services[s].frozen.has_value();
-}
-
-void RecordSync::take_overrides(std::span<const Override> theirs, bool whole) {
-    bool news = whole && drop_unsure(theirs);
-    if (news) engine_.mark_all();
+void Overrides::take_overrides(std::span<const Override> theirs, bool whole, Effects& out, Now now) {
+    bool news = whole && drop_unsure(theirs, out, now);
+    if (news) services().mark_all();
     // Ends come first, or an override could lose against the one that it has replaced.
     std::vector<Override> in_order(theirs.begin(), theirs.end());
     std::ranges::stable_partition(in_order, &Override::ended);
     for (Override& o : in_order) {
         if (o.instance.empty() || !is_shared(o)) continue;
-        keep_open(o, now_);
+        keep_open(o, now);
         o.step_since = {};
         o.paused.clear();
         o.overdue = false;
-        rename(o, engine_.other_names);
+        rename(o, datacenter_names().translation());
         const auto holds = [&] {
             return std::ranges::count(overrides_, o.instance, &Override::instance) > 0;
         };
         const bool held = holds();
-        if (take_override(o, whole)) news = true, engine_.mark(o.scope);
-        if (holds() != held) thaw_for(o);
+        if (take_override(o, whole, out, now)) news = true, services().mark(o.scope);
+        if (holds() != held) record_sync().thaw_for(o, now);
     }
     if (!news) return;
-    out_.overrides = true;
-    review_rests();
-    engine_.review_freezes(out_, now_);
+    out.overrides = true;
+    review_rests(out, now);
+    review_freezes(out, now);
 }
 
 namespace {
@@ -326,24 +298,24 @@ bool loses_to_drain(const Override& o, const Model& model, std::span<const Overr
 
 /// Two that were set on different nodes at once may together leave a service nothing: then the one with the
 /// higher instance rests, on every node alike.
-void RecordSync::review_rests() {
-    if (!votes_) return;
+void Overrides::review_rests(Effects& out, Now now) {
+    if (!votes()) return;
     for (auto o = overrides_.begin(); o != overrides_.end();) {
-        if (!loses_to_drain(*o, model_, overrides_, now_.wall)) {
+        if (!loses_to_drain(*o, model(), overrides_, now.wall)) {
             ++o;
             continue;
         }
-        discard(*o, {});
+        discard(*o, {}, out, now);
         log_override(*o, Change::override_ended, override_text(*o) + " was ended by " + ended_by_conflict,
-                     out_, now_);
-        engine_.mark(o->scope);
-        out_.overrides = true;
+                     out, now);
+        services().mark(o->scope);
+        out.overrides = true;
         o = overrides_.erase(o);
     }
     const auto covered = [&](const Service& service, const Endpoint& e, auto&& counts) {
         const std::string name = service.title();
-        const Place place = place_of(model_, service, name, model_.datacenters[e.datacenter].name);
-        const auto weights = weights_of(model_, service, overrides_, now_.wall);
+        const Place place = place_of(model(), service, name, model().datacenters[e.datacenter].name);
+        const auto weights = weights_of(model(), service, overrides_, now.wall);
         return weights[static_cast<std::size_t>(&e - service.endpoints.data())] == 0 ||
                std::ranges::any_of(overrides_, [&](const Override& o) {
                    return takes_out(o) && counts(o) && covers(o.scope, place);
@@ -357,10 +329,10 @@ void RecordSync::review_rests() {
         };
         const bool before = o.rests;
         o.rests = false;
-        if (before) engine_.mark(o.scope);
+        if (before) services().mark(o.scope);
         if (!takes_out(o) || o.forced || o.instance.empty() || std::ranges::none_of(overrides_, rival))
             continue;
-        o.rests = std::ranges::any_of(model_.services, [&](const Service& s) {
+        o.rests = std::ranges::any_of(model().services, [&](const Service& s) {
             const auto all = [&](auto&& counts) {
                 return std::ranges::all_of(s.endpoints,
                                            [&](const Endpoint& e) { return covered(s, e, counts); });
@@ -369,20 +341,13 @@ void RecordSync::review_rests() {
                    !all([&](const Override& other) { return &other != &o; });
         });
         if (!o.rests || before) continue;
-        engine_.mark(o.scope);
+        services().mark(o.scope);
         log_override(o, Change::override_set,
                      override_text(o) + " by " + o.operator_name +
                          " is suspended: another override was set at the same time, and together they would "
                          "leave a service without a site",
-                     out_, now_, Severity::critical);
+                     out, now, Severity::critical);
     }
-}
-
-std::vector<Override> Engine::stored_overrides() const {
-    const auto living = overrides();
-    std::vector<Override> all(living.begin(), living.end());
-    all.insert(all.end(), state_->ended.begin(), state_->ended.end());
-    return all;
 }
 
 } // namespace fairway::policies

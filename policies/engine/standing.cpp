@@ -149,22 +149,22 @@ std::optional<StandingDecision> standing_decision(const ServiceState& s, const M
 } // namespace
 
 StandingDecisions Engine::standing_decisions(const StandingDecisions& earlier, Now now) const {
-    const Model& in_force = *state_->model;
+    const Model& in_force = state_->model();
     StandingDecisions all;
-    for (const ServiceState& s : state_->services) {
+    for (const ServiceState& s : state_->services()) {
         const Service& service = in_force.services[s.index];
         const auto has_it = [&](const Zone& z) { return z.transfer.on() && service.name.is_under(z.name); };
         if (std::ranges::none_of(in_force.zones, has_it)) continue;
         std::string title = service.title();
         if (auto decision =
-                standing_decision(s, in_force, state_->overrides, decision_of(earlier, title), now))
+                standing_decision(s, in_force, state_->overrides(), decision_of(earlier, title), now))
             all.emplace(std::move(title), std::move(*decision));
     }
-    for (const auto& [key, a] : state_->aliases) {
+    for (const auto& [key, a] : state_->aliases().all()) {
         const auto decision = all.find(key.service);
         if (decision == all.end()) continue;
         StandingDecision::Site& site = decision->second.sites[key.datacenter];
-        if (is_source_known(a, *state_->configured, key.datacenter)) {
+        if (is_source_known(a, state_->aliases().configured(), key.datacenter)) {
             site.source = key.name;
             site.resolved = a.alias.addresses();
             if (const auto family = in_force.services[a.service].family)
@@ -174,11 +174,11 @@ StandingDecisions Engine::standing_decisions(const StandingDecisions& earlier, N
             const StandingDecision* before = decision_of(earlier, key.service);
             std::vector<IpAddress> proven;
             for (const IpAddress& one : site.resolved)
-                if (state_->address_passes(a, one) || was_transferred(one, before, key.datacenter))
+                if (state_->aliases().address_passes(a, one) || was_transferred(one, before, key.datacenter))
                     proven.push_back(one);
             if (!proven.empty() ||
                 (decision->second.place != key.datacenter &&
-                 is_served_without(state_->services[a.service], in_force.services[a.service], a.endpoint)))
+                 is_served_without(state_->services()[a.service], in_force.services[a.service], a.endpoint)))
                 site.resolved = std::move(proven);
         } else {
             keep_resolved(site, decision_of(earlier, key.service), key);
@@ -203,17 +203,17 @@ static std::set<Name> transferred_zones_of(const Model& model, std::span<const S
 
 std::set<Name> Engine::zones_frozen_here() const {
     return transferred_zones_of(
-        model(), state_->services, [&](const ServiceState& s, const Service& service) {
-            return s.frozen && is_overridden_here(model(), service, state_->overrides);
+        model(), state_->services(), [&](const ServiceState& s, const Service& service) {
+            return s.frozen && is_overridden_here(model(), service, state_->overrides());
         });
 }
 
 std::set<Name> Engine::zones_in_abstention() const {
-    return transferred_zones_of(model(), state_->services, [](const ServiceState& s, const Service&) {
+    return transferred_zones_of(model(), state_->services(), [](const ServiceState& s, const Service&) {
         return s.pair.abstains_since.has_value();
     });
 }
 
-bool Engine::is_cut_off() const { return state_->votes.cut_off.has_value(); }
+bool Engine::is_cut_off() const { return state_->votes().cut_off.has_value(); }
 
 } // namespace fairway::policies

@@ -8,45 +8,47 @@
 namespace fairway::policies {
 
 bool Engine::State::idle(Now now) const {
-    return marked.empty() && overrides.empty() && steering_due == Instant::max() && aliases.empty() &&
-           realiased.empty() && outdated.empty() && votes.claims.empty() &&
-           !(votes && votes.owes_announcement) && (dues.empty() || dues.begin()->first > now.mono);
+    return services().is_idle(now) && overrides().is_idle() && aliases().is_idle() &&
+           !targets().has_outdated() && peer_claims().waiting().empty() &&
+           !(votes() && votes().owes_announcement);
 }
 
 void Engine::State::end_step(Effects& out, Now now) {
     if (!idle(now)) {
         out.append(settle(now));
-        review_drill(out, now);
-        quiet_maintenance(out, now);
+        if (drill().review(out, now)) out.append(settle(now));
+        overrides().quiet_maintenance(out, now);
     }
-    if (!drill || out.transitions.empty()) return;
-    if (drilling()) mark_drill(out);
-    else mark_drill_recovery(out);
+    drill().mark_transitions(out);
 }
 
 /// The effects of the turns that were under way are lost, so everything is published and stored again. The
 /// next step decides all services.
 void Engine::State::break_off(const Mistake& mistake, Effects& out, Now now) {
-    const std::string text = "an internal error in Fairway has interrupted a decision (" +
-                             to_string(mistake) + "). Restart fairwayd, and report this message";
-    if (!interrupted || interrupted->text != as_sentence(text)) {
-        interrupted = make_alarm(AlarmId::internal_fault, text, now.mono);
-        out.transitions.push_back({.change = Change::internal_fault,
-                                   .severity = Severity::critical,
-                                   .reason = text,
-                                   .decided = now.mono});
-    }
-    marked.clear();
-    dirty.assign(services.size(), 0);
-    mark_all();
-    for (const ServiceState& s : services) out.services.push_back(stored(s, *model, now));
+    reporter().note_mistake(mistake, out, now);
+    services().restart_turns();
+    for (const ServiceState& s : services()) out.services.push_back(stored(s, model(), now));
     out.overrides = true;
-    publish_all(out);
+    services().publish_all(out);
 }
 
-void Engine::State::publish_all(Effects& out) const {
-    out.plans.clear();
-    for (const ServiceState& s : services) out.plans.push_back(s.index);
+Effects Engine::State::settle(Now now) {
+    Effects out;
+    overrides().expire_overrides(out, now);
+    peer_claims().review_claims(out, now);
+    voting().end_kept_verdicts(out, now); // A command may have begun a switch to their site.
+    services().mark_due(now);
+    targets().review_counts(out, now);
+    out.append(services().turns(now));
+    if (removed().find_heirs(out, now)) out.append(services().turns(now));
+    if (voting().end_kept_verdicts(out, now)) out.append(services().turns(now));
+    if (overrides().advance_shifts(out, now)) out.append(services().turns(now));
+    if (aliases().review(out, now)) {
+        out.append(services().turns(now));
+        aliases().review(out, now); // a deleted object's site may have been left by now
+    }
+    targets().store_outdated(out);
+    return out;
 }
 
 } // namespace fairway::policies

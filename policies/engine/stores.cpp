@@ -1,7 +1,7 @@
 // Takes in what a member reports about its store as a whole (L14a).
 #include "policies/engine/stores.hpp"
 
-#include "policies/engine/state.hpp"
+#include "policies/engine/parts.hpp"
 
 namespace fairway::policies {
 
@@ -23,17 +23,17 @@ bool ends_backlog(const Observation& before, const Observation& after) {
     return latest.is_allocated() && has_backlog(*before.facts->store) && !has_backlog(*latest);
 }
 
-void Engine::State::note_store(MemberState& m, const Observation& seen, Effects& out, Now now) {
+void Targets::note_store(MemberState& m, const Observation& seen, Effects& out, Now now) {
     if (!m.store.is_allocated() && !seen.facts->store.is_allocated()) return;
     StoreTrack& track = m.store.edit();
     const bool was_isolated = track.roster.isolated;
     const bool is_news = note_store_facts(track, seen);
     const auto is_witness = [&](const MemberState& other) { return proves_isolation(*other.store, track); };
     if (!m.spec.check->requirements.quorum) track.roster.isolated = false;
-    else if (may_be_isolated(track.roster)) track.roster.isolated = std::ranges::any_of(members, is_witness);
+    else if (may_be_isolated(track.roster)) track.roster.isolated = std::ranges::any_of(members_, is_witness);
     const bool isolation_changed = track.roster.isolated != was_isolated;
     if (isolation_changed) out.members.push_back(record_of(m, now));
-    if (is_news || isolation_changed) stir(m, now);
+    if (is_news || isolation_changed) services().stir(m, now);
 }
 
 std::optional<Observation> isolation_failure(const MemberState& m, const Observation& seen) {

@@ -1,7 +1,7 @@
 // Carries out the commands about a switch (L17). policies/service/runbook/refusals.hpp decides whether they
 // are accepted.
 #include "config/sentence.hpp"
-#include "policies/engine/record_sync.hpp"
+#include "policies/engine/parts.hpp"
 #include "policies/service/database/claims.hpp"
 #include "policies/service/database/data_risk.hpp"
 #include "policies/service/database/followers.hpp"
@@ -53,21 +53,10 @@ void note_abort(ServiceState& s, const ServiceContext& c, const std::string& why
 
 } // namespace
 
-ServiceIndex Engine::State::leader_of(ServiceIndex s) const {
-    const auto& group = model->services[s].group;
-    return group && model->groups[*group].ordered ? model->groups[*group].services.front() : s;
-}
-
-/// Whose switch it is that moves the service: in a group the leader's.
-std::optional<ServiceIndex> Engine::State::moved_by(const std::string& service) const {
-    auto index = model->find_titled(service);
-    return index ? std::optional(leader_of(*index)) : std::nullopt;
-}
-
 /// The switch as it would begin.
-Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointIndex to, const std::string& who,
-                              Now now) {
-    const ServiceState& s = services[index];
+Switch Switches::drafted(ServiceIndex index, SwitchCause cause, EndpointIndex to, const std::string& who,
+                         Now now) {
+    const ServiceState& s = services()[index];
     ServiceContext c = context(index, now);
     const auto seat = policies::seat(s, c);
     Switch draft = new_switch(c.service, cause, switch_epoch(s, c), seat ? c.datacenter(*seat) : "",
@@ -84,21 +73,20 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
 }
 
 /// An operator who moves a service to a flapping site ends its damping, for the whole group and on all nodes.
-void Engine::State::end_damping(ServiceIndex index, EndpointIndex e, Effects& out, Now now) {
+void Switches::end_damping(ServiceIndex index, EndpointIndex e, Effects& out, Now now) {
     each_in_group(context(index, now), e, [&](const ServiceContext& its, EndpointIndex there) {
-        const auto member = static_cast<ServiceIndex>(&its.service - model->services.data());
-        Delays& delays = services[member].endpoints[there].delays;
+        const auto member = static_cast<ServiceIndex>(&its.service - model().services.data());
+        Delays& delays = services().edit(member).endpoints[there].delays;
         if (!delays.is_damping()) return;
         delays.end_damping();
-        if (votes) out.message.holds.push_back({its.service.title(), its.datacenter(there)});
-        update(services[member], out, now);
+        if (votes()) out.message.holds.push_back({its.service.title(), its.datacenter(there)});
+        services().update(services()[member], out, now);
     });
 }
 
-CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to,
-                                            Accepted accepted, const std::string& who, Effects& out,
-                                            Now now) {
-    ServiceState& s = services[index];
+CommandResult Switches::request_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to,
+                                       Accepted accepted, const std::string& who, Effects& out, Now now) {
+    ServiceState& s = services().edit(index);
     ServiceContext c = context(index, now);
     if (const std::string witness = never_runs_hooks(c); !witness.empty()) return refused(witness);
     const std::string& dc = c.datacenter(to);
@@ -122,46 +110,45 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     end_damping(index, to, out, now);
     s.pair.cleared_switch = draft.no_loss() ? "" : draft.id; // An operator's failover needs no peer.
     s.running.begin(std::move(draft));
-    update(s, out, now);
+    services().update(s, out, now);
     Transition& t =
         add_transition(out.transitions, c, Change::switch_started, Severity::info, s.running->origin.reason);
     t.subject = s.running->id;
     t.from = s.running->from;
     t.to = t.datacenter = dc;
-    mark_database(index, now); // what waits there is overtaken
+    services().mark_database(index, now); // what waits there is overtaken
     return {.accepted = true,
             .message = "switch " + s.running->id + " has started" + (caveat.empty() ? "" : ". " + caveat),
             .details = {s.running->id}};
 }
 
-CommandResult Engine::State::run(const Failover& f, const std::string& who, Effects& out, Now now) {
-    auto index = moved_by(f.service);
-    if (!index) return refused(not_one(*model, f.service));
-    if (const std::string why = refusal(f, services[*index], context(*index, now)); !why.empty())
+CommandResult Switches::run(const Failover& f, const std::string& who, Effects& out, Now now) {
+    auto index = services().moved_by(f.service);
+    if (!index) return refused(not_one(model(), f.service));
+    if (const std::string why = refusal(f, services()[*index], context(*index, now)); !why.empty())
         return refused(why);
-    const Service& service = model->services[*index];
-    const auto to = model->endpoint_in(service, f.to);
+    const Service& service = model().services[*index];
+    const auto to = model().endpoint_in(service, f.to);
     if (!f.accept_claim) {
         const Accepted accepted{f.accept_two_primaries, f.accept_unknown, f.accept_unhealthy};
         return request_switch(*index, SwitchCause::requested_failover, *to, accepted, who, out, now);
     }
     // A database has one followed site: the word counts for all that use it (L15).
-    const auto others = sharing_database(services[*index], context(*index, now));
+    const auto others = sharing_database(services()[*index], context(*index, now));
     accept_claim(*index, *to, who, out, now);
     for (const ServiceIndex o : others)
-        if (const auto there = model->endpoint_in(model->services[o], f.to);
-            there && model->services[o].follows_primary())
+        if (const auto there = model().endpoint_in(model().services[o], f.to);
+            there && model().services[o].follows_primary())
             accept_claim(o, *there, who, out, now);
     return {.accepted = true, .message = service.title() + " follows the primary database in " + f.to};
 }
 
-void Engine::State::believe_promotion(ServiceIndex index, const std::string& datacenter, Effects& out,
-                                      Now now) {
-    const auto to = model->endpoint_in(model->services[index], datacenter);
+void Switches::believe_promotion(ServiceIndex index, const std::string& datacenter, Effects& out, Now now) {
+    const auto to = model().endpoint_in(model().services[index], datacenter);
     if (!to) return;
-    for (const BoundCheck& b : binding->services[index][*to].stateful)
+    for (const BoundCheck& b : binding().services[index][*to].stateful)
         for (MemberSlot slot : b.members) {
-            MemberState& m = members[slot];
+            MemberState& m = targets().edit(slot);
             if (!m.health.last.about_us() && !m.health.last.inconclusive()) continue;
             RoleTrack& t = m.health.claim;
             if (t.reign == now.mono) continue; // Another service has the same member.
@@ -173,48 +160,48 @@ void Engine::State::believe_promotion(ServiceIndex index, const std::string& dat
         }
 }
 
-void Engine::State::accept_claim(ServiceIndex index, EndpointIndex to, const std::string& who, Effects& out,
-                                 Now now) {
-    ServiceState& s = services[index];
+void Switches::accept_claim(ServiceIndex index, EndpointIndex to, const std::string& who, Effects& out,
+                            Now now) {
+    ServiceState& s = services().edit(index);
     const SiteClaim claim = claims_of(s, context(index, now))[to];
     if (!claim.fresh) return;
-    const std::string& dc = model->datacenter_of(model->services[index], to).name;
+    const std::string& dc = model().datacenter_of(model().services[index], to).name;
     // Each other database that claims to be the primary is replaced by this one, too.
     for (const SiteClaim& k : claims_of(s, context(index, now)))
         s.endpoints[k.endpoint].succession.note_claim(k.fresh);
     follow_accepted(s, {to, claim.epoch, claim.system, claim.counted_by}, now);
     s.pair = after_accepted_claim(s, context(index, now), to);
-    RecordSync(*this, out, now).share_claim(s);
-    update(s, out, now);
+    peer_claims().share_claim(s, out);
+    services().update(s, out, now);
     Transition& t =
         add_transition(out.transitions, context(index, now), Change::primary_followed, Severity::warning,
                        who + " has confirmed that the database in " + dc + " is the primary.");
     t.to = t.datacenter = dc;
 }
 
-void Engine::State::follow_accepted(ServiceState& s, Followed claim, Now now) {
+void Switches::follow_accepted(ServiceState& s, Followed claim, Now now) {
     const EndpointIndex to = claim.endpoint;
     leave_primary(s, to, now.mono);
     s.followed = std::move(claim);
     s.claims.accept_history();
-    for (const BoundCheck& b : binding->services[s.index][to].stateful)
+    for (const BoundCheck& b : binding().services[s.index][to].stateful)
         for (MemberSlot slot : b.members) {
-            members[slot].fallen = false;
-            members[slot].fell_from = 0;
+            targets().edit(slot).fallen = false;
+            targets().edit(slot).fell_from = 0;
         }
 }
 
-CommandResult Engine::State::run(const Failback& f, const std::string& who, Effects& out, Now now) {
-    auto index = moved_by(f.service);
-    if (!index) return refused(not_one(*model, f.service));
+CommandResult Switches::run(const Failback& f, const std::string& who, Effects& out, Now now) {
+    auto index = services().moved_by(f.service);
+    if (!index) return refused(not_one(model(), f.service));
     const ServiceContext c = context(*index, now);
-    if (const std::string why = refusal(f, services[*index], c); !why.empty()) return refused(why);
-    return request_switch(*index, SwitchCause::requested_failback, failback_target(services[*index], c),
+    if (const std::string why = refusal(f, services()[*index], c); !why.empty()) return refused(why);
+    return request_switch(*index, SwitchCause::requested_failback, failback_target(services()[*index], c),
                           {.unhealthy = f.accept_unhealthy}, who, out, now);
 }
 
-CommandResult Engine::State::run(const Approve& a, const std::string& who, Effects& out, Now now) {
-    for (ServiceState& s : services) {
+CommandResult Switches::run(const Approve& a, const std::string& who, Effects& out, Now now) {
+    for (ServiceState& s : services().edit_all()) {
         if (!s.running || s.running->id != a.switch_id) continue;
         ServiceContext c = context(s.index, now);
         if (a.dry_run && s.running->waits())
@@ -230,20 +217,20 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
             s.running.approve(who, runbook_view(s, c, claims_of(s, c)), flags, without_cluster);
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
         out.hooks.insert(out.hooks.end(), step.hooks.begin(), step.hooks.end());
-        update(s, out, now);
+        services().update(s, out, now);
         return {.accepted = true,
                 .message = "switch " + a.switch_id + " continues. To watch it: fairwayctl status"};
     }
     return refused("no switch " + a.switch_id + " needs approval. To list those that do: fairwayctl status");
 }
 
-CommandResult Engine::State::run(const Move& m, const std::string& who, Effects& out, Now now) {
-    auto index = moved_by(m.service);
-    if (!index) return refused(not_one(*model, m.service));
-    if (const std::string why = refusal(m, services[*index], context(*index, now)); !why.empty())
+CommandResult Switches::run(const Move& m, const std::string& who, Effects& out, Now now) {
+    auto index = services().moved_by(m.service);
+    if (!index) return refused(not_one(model(), m.service));
+    if (const std::string why = refusal(m, services()[*index], context(*index, now)); !why.empty())
         return refused(why);
-    const Service& service = model->services[*index];
-    const auto to = model->endpoint_in(service, m.to);
+    const Service& service = model().services[*index];
+    const auto to = model().endpoint_in(service, m.to);
     constexpr auto cause = SwitchCause::requested_move;
     const Accepted accepted{.unhealthy = m.accept_unhealthy};
     if (!m.dry_run) return request_switch(*index, cause, *to, accepted, who, out, now);
@@ -254,7 +241,7 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
                          .message = "If you move " + m.service + " to " + m.to + ":",
                          .details = steps_ahead(draft, service)};
     if (std::string caveat = without_positions(draft, c); !caveat.empty()) result.details.push_back(caveat);
-    const ServiceState& s = services[*index];
+    const ServiceState& s = services()[*index];
     if (std::string others = followers_text(s, c, draft.to); !others.empty())
         result.details.push_back(std::move(others));
     if (const std::string away = unreached_nodes_text(c); !away.empty())
@@ -279,22 +266,22 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
     return result;
 }
 
-CommandResult Engine::State::run(const Preflight& p, const std::string&, Effects&, Now now) {
-    const auto index = moved_by(p.service);
-    if (!index) return refused(not_one(*model, p.service));
+CommandResult Switches::run(const Preflight& p, const std::string&, Effects&, Now now) {
+    const auto index = services().moved_by(p.service);
+    if (!index) return refused(not_one(model(), p.service));
     const ServiceContext c = context(*index, now);
-    if (const std::string why = refusal(p, services[*index], c); !why.empty()) return refused(why);
-    const auto from = seat(services[*index], c);
+    if (const std::string why = refusal(p, services()[*index], c); !why.empty()) return refused(why);
+    const auto from = seat(services()[*index], c);
     for (EndpointIndex to = 0; to < c.bound.size(); ++to)
-        services[*index].endpoints[to].preflight.request(to != from);
-    mark(*index);
+        services().edit(*index).endpoints[to].preflight.request(to != from);
+    services().mark(*index);
     return {.accepted = true, .message = "the preflight hook of " + c.service.title() + " runs"};
 }
 
-CommandResult Engine::State::run(const RetryRejoin& r, const std::string&, Effects& out, Now now) {
-    const auto index = moved_by(r.service);
-    if (!index) return refused(not_one(*model, r.service));
-    ServiceState& s = services[*index];
+CommandResult Switches::run(const RetryRejoin& r, const std::string&, Effects& out, Now now) {
+    const auto index = services().moved_by(r.service);
+    if (!index) return refused(not_one(model(), r.service));
+    ServiceState& s = services().edit(*index);
     const ServiceContext c = context(*index, now);
     if (const std::string why = refusal(r, s, c); !why.empty()) return refused(why);
     auto rejoin = stalled_rejoin(s, c);
@@ -307,20 +294,20 @@ CommandResult Engine::State::run(const RetryRejoin& r, const std::string&, Effec
     rejoin->failure.clear();
     s.rejoin = std::move(rejoin);
     s.rejoin_hook.end_pause();
-    update(s, out, now);
+    services().update(s, out, now);
     return {.accepted = true,
             .message = "the rejoin hook runs for " + site + ". To watch it: fairwayctl status"};
 }
 
-CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects& out, Now now) {
-    auto index = moved_by(a.service);
-    if (!index) return refused(not_one(*model, a.service));
-    ServiceState& s = services[*index];
+CommandResult Switches::run(const Abort& a, const std::string& who, Effects& out, Now now) {
+    auto index = services().moved_by(a.service);
+    if (!index) return refused(not_one(model(), a.service));
+    ServiceState& s = services().edit(*index);
     const ServiceContext c = context(*index, now);
     if (const std::string why = refusal(a, s, c); !why.empty()) return refused(why);
     if (!s.running) {
         end_failed_promotion(s, c, who + " has confirmed that the promotion is complete");
-        update(s, out, now);
+        services().update(s, out, now);
         return {.accepted = true,
                 .message = "the alarm about the failed promotion has ended. No hook has run"};
     }
@@ -331,7 +318,7 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
             s.running.roll_back(who + " has aborted the switch", runbook_view(s, c, claims_of(s, c)));
         std::ranges::move(step.transitions, std::back_inserter(out.transitions));
         const Blockers in_the_way = blockers(GateStep::unfence, *s.running, {s, c, claims_of(s, c)});
-        update(s, out, now);
+        services().update(s, out, now);
         const Blocker* b = foremost(in_the_way);
         if (b && b->hold == Blocker::Hold::asks)
             return {.accepted = true,
@@ -343,7 +330,7 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
     }
     note_abort(s, c, who + " has aborted the switch.", out);
     s.running.end();
-    update(s, out, now);
+    services().update(s, out, now);
     return {.accepted = true,
             .message = "switch " + id + " is aborted. " +
                        (untouched ? "Nothing was changed" : "Manually undo what its hooks did")};

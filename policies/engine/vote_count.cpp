@@ -1,5 +1,5 @@
 // The engine combines the votes on a target into its verdict (L23, L24).
-#include "policies/engine/record_sync.hpp"
+#include "policies/engine/parts.hpp"
 #include "policies/engine/vote_parts.hpp"
 #include "policies/health/dispute.hpp"
 #include "policies/timeouts.hpp"
@@ -60,59 +60,59 @@ std::vector<Cast> after_hold_down(std::vector<Cast> casts) {
 } // namespace
 
 /// Brings what counts of a member up to date with the votes.
-void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
-    for (Cast& c : votes.polls[slot].casts) c.note_row(now.mono);
+void Voting::recount(MemberSlot slot, Effects& out, Now now) {
+    for (Cast& c : votes_.polls[slot].casts) c.note_row(now.mono);
     if (review_kept_verdict(slot, out, now)) return;
-    MemberState& m = members[slot];
-    Poll& poll = votes.polls[slot];
-    const auto home = m.datacenter ? votes.place_of[*m.datacenter] : std::nullopt;
-    const bool linked = votes.cluster.pair && votes.is_present(votes.cluster.peer());
+    MemberState& m = targets().edit(slot);
+    Poll& poll = votes_.polls[slot];
+    const auto home = m.datacenter ? votes_.place_of[*m.datacenter] : std::nullopt;
+    const bool linked = votes_.cluster.pair && votes_.is_present(votes_.cluster.peer());
     if (linked) {
-        const Duration connected = now.mono - votes.peers[votes.cluster.peer()].since;
+        const Duration connected = now.mono - votes_.peers[votes_.cluster.peer()].since;
         poll.partitioned =
             still_partitioned(poll.casts, poll.partitioned, connected >= believed_for(m.spec.check->timing));
     }
-    const NodeSet voters = votes.cluster.pair ? votes.present() & ~(linked ? poll.partitioned : 0)
-                                              : votes.heard & ~outdated_voters(votes, poll.casts);
-    const NodeSet present = of_same_target(poll.casts, votes.self(), votes.present());
+    const NodeSet voters = votes_.cluster.pair ? votes_.present() & ~(linked ? poll.partitioned : 0)
+                                               : votes_.heard & ~outdated_voters(votes_, poll.casts);
+    const NodeSet present = of_same_target(poll.casts, votes_.self(), votes_.present());
     // The last vote of a stopped node counts for no more than it did while that node ran.
-    const NodeSet stopped = votes.departed & voters;
+    const NodeSet stopped = votes_.departed & voters;
     const NodeSet suspect =
-        discounted_voters(votes, poll.casts, present & voters) |
-        (stopped == 0 ? 0 : stopped & discounted_voters(votes, poll.casts, (present & voters) | stopped));
-    const NodeSet heard = of_same_target(poll.casts, votes.self(), voters) & ~suspect;
-    const NodeSet beside = votes.cluster.pair && m.spec.stateful && home ? votes.places.nodes[*home] : 0;
+        discounted_voters(votes_, poll.casts, present & voters) |
+        (stopped == 0 ? 0 : stopped & discounted_voters(votes_, poll.casts, (present & voters) | stopped));
+    const NodeSet heard = of_same_target(poll.casts, votes_.self(), voters) & ~suspect;
+    const NodeSet beside = votes_.cluster.pair && m.spec.stateful && home ? votes_.places.nodes[*home] : 0;
     const auto tally = [&](std::span<const Cast> casts, bool silence) {
-        const Tally outside = count(casts, heard, votes.places, home, silence);
+        const Tally outside = count(casts, heard, votes_.places, home, silence);
         return with_passing_majority(with_home_pass(outside, casts, beside & heard), casts, heard & present,
-                                     votes);
+                                     votes_);
     };
     Tally t = tally(poll.casts, true);
-    if (t.rests_on_silence && !votes.acts()) {
+    if (t.rests_on_silence && !votes_.acts()) {
         const Instant since = m.health.silent_since ? std::max(m.health.last.begun, now.mono - vote_lasts(m))
                                                     : now.mono - fresh_answer;
-        if (!votes.reaches_most(since, votes.place_of)) {
+        if (!votes_.reaches_most(since, votes_.place_of)) {
             t = tally(poll.casts, false);
             // This node's vote may never change again, and nothing else would count it.
-            if (poll.casts[votes.self()].vote == Vote::silent && !witnessed(m)) await_witness(slot, out);
+            if (poll.casts[votes_.self()].vote == Vote::silent && !witnessed(m)) await_witness(slot, out);
         }
     }
     // A node that has just started has no vote yet, and takes the verdict that its peer has kept.
-    const bool inherits = linked && poll.casts[votes.cluster.peer()].evidence->overruled &&
-                          poll.casts[votes.self()].vote == Vote::none;
+    const bool inherits = linked && poll.casts[votes_.cluster.peer()].evidence->overruled &&
+                          poll.casts[votes_.self()].vote == Vote::none;
     if (inherits) t = with_kept_verdict(t, poll.casts);
     Shared next = m.health.shared.value_or(Shared{});
     const Shared before = next;
     // The nodes that have connected so far, this one included, may be the only ones that see it so.
     const Readiness known = next.works == Readiness::undecided ? m.health.works.verdict : next.works;
-    const bool is_early = votes.connecting && known != Readiness::undecided && t.verdict != known;
+    const bool is_early = votes_.connecting && known != Readiness::undecided && t.verdict != known;
     // The loss of a voter brings no target back for nodes that are about to vote against it as well.
     const NodeSet failing = failing_nodes(poll.casts);
     const bool is_doomed =
         next.works == Readiness::unready && t.verdict == Readiness::ready && (t.pass & ~failing) == 0;
     next.dispute = dispute_after(*before.dispute, poll.casts, present, now.mono);
     if (is_early || is_doomed) {
-        if (next != before) mark(m);
+        if (next != before) services().mark(m);
         m.health.shared = next;
         return;
     }
@@ -130,8 +130,8 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     // ended.
     const bool has_relapsed =
         m.health.held && m.health.works.verdict == Readiness::unready && expected == Readiness::unready;
-    if (has_relapsed && std::exchange(m.health.works.risen, false)) mark(m);
-    const bool stays = votes.cluster.pair && expected == Readiness::undecided && before.recovers;
+    if (has_relapsed && std::exchange(m.health.works.risen, false)) services().mark(m);
+    const bool stays = votes_.cluster.pair && expected == Readiness::undecided && before.recovers;
     next.recovers = next.works == Readiness::unready && !m.health.last.about_us() && !inherits &&
                     (expected == Readiness::ready || stays);
     if (t.pass != 0) {
@@ -145,12 +145,11 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     if (next.works != before.works) next.since = now.mono;
     m.health.shared = next;
     m.health.proved |= next.works == Readiness::ready;
-    mark(m);
+    services().mark(m);
     tell_agreed(m, before, t, out, now);
 }
 
-void Engine::State::tell_agreed(const MemberState& m, const Shared& before, const Tally& t, Effects& out,
-                                Now now) {
+void Voting::tell_agreed(const MemberState& m, const Shared& before, const Tally& t, Effects& out, Now now) {
     const auto fit = [](const Shared& s) {
         return s.works == Readiness::ready && s.meets != Readiness::unready &&
                s.keeps_up != Readiness::unready;
@@ -162,14 +161,14 @@ void Engine::State::tell_agreed(const MemberState& m, const Shared& before, cons
     if (fit(next)) {
         why = m.health.standing_error->restored
                   ? std::string(returned_with_error)
-                  : "passes for " + votes.names(t.pass != 0 ? t.pass : only(votes.self()));
+                  : "passes for " + votes_.names(t.pass != 0 ? t.pass : only(votes_.self()));
     } else if (next.works == Readiness::unready && next.dispute->fails_somewhere()) {
-        why = dispute_text(*next.dispute, votes);
+        why = dispute_text(*next.dispute, votes_);
     } else if (next.works == Readiness::unready && (t.refused | t.silent) == 0) {
-        why = votes.names(t.pass) + " has kept the failure that this name server reported last";
+        why = votes_.names(t.pass) + " has kept the failure that this name server reported last";
     } else if (next.works == Readiness::unready) {
         const std::string& own = m.health.recent_failures->back();
-        why = "fails for " + votes.names(t.refused | t.silent) + (own.empty() ? "" : ": " + own);
+        why = "fails for " + votes_.names(t.refused | t.silent) + (own.empty() ? "" : ": " + own);
     } else {
         why = "requirements not met: " + m.health.last.facts->to_string();
     }
@@ -179,11 +178,12 @@ void Engine::State::tell_agreed(const MemberState& m, const Shared& before, cons
 }
 
 /// Whose votes count has changed, or doubt has.
-void Engine::State::recount_all(Effects& out, Now now) {
-    if (!votes) return;
-    for (MemberSlot slot = 0; slot < members.size(); ++slot) {
+void Voting::recount_all(Effects& out, Now now) {
+    if (!votes_) return;
+    for (MemberSlot slot = 0; slot < targets().size(); ++slot) {
         cast(slot, out, now);
-        if (!is_told(*members[slot].spec.check) && !played_lost(members[slot])) recount(slot, out, now);
+        if (!is_told(*targets()[slot].spec.check) && !drill().played_lost(targets()[slot]))
+            recount(slot, out, now);
     }
 }
 

@@ -1,5 +1,5 @@
 // The engine decides what this node votes on each target (L22).
-#include "policies/engine/record_sync.hpp"
+#include "policies/engine/parts.hpp"
 #include "policies/engine/vote_parts.hpp"
 
 #include <algorithm>
@@ -49,36 +49,36 @@ bool passes_from_outside(const Assembly& votes, std::span<const Cast> casts, con
 
 /// Somebody outside of the silent datacenter and of this node's own has answered since the latest silent look
 /// (L22).
-bool Engine::State::witnessed(const MemberState& m) const {
-    if (votes.acts()) return true;
+bool Voting::witnessed(const MemberState& m) const {
+    if (votes_.acts()) return true;
     const Instant since = m.health.last.begun;
-    if (votes.reference_answered >= since) return true;
-    if (votes.cluster.pair) return false; // Only a reference ends its isolation (L25).
-    for (DatacenterIndex d = 0; d < votes.answered.size(); ++d)
-        if (d != m.datacenter && d != model->node.datacenter && votes.answered[d] >= since) return true;
+    if (votes_.reference_answered >= since) return true;
+    if (votes_.cluster.pair) return false; // Only a reference ends its isolation (L25).
+    for (DatacenterIndex d = 0; d < votes_.answered.size(); ++d)
+        if (d != m.datacenter && d != model().node.datacenter && votes_.answered[d] >= since) return true;
     return false;
 }
 
-void Engine::State::note_answer(const MemberState& m, const Observation& seen) {
+void Voting::note_answer(const MemberState& m, const Observation& seen) {
     if (!seen.heard() || is_told(*m.spec.check)) return;
-    Instant& latest = m.datacenter ? votes.answered[*m.datacenter] : votes.reference_answered;
+    Instant& latest = m.datacenter ? votes_.answered[*m.datacenter] : votes_.reference_answered;
     latest = std::max(latest, seen.begun);
 }
 
 /// A look of this node's has ended.
-void Engine::State::poll(MemberSlot slot, const Observation& seen, Effects& out, Now now) {
-    MemberState& m = members[slot];
+void Voting::poll(MemberSlot slot, const Observation& seen, Effects& out, Now now) {
+    MemberState& m = targets().edit(slot);
     note_answer(m, seen);
-    if (is_told(*m.spec.check) || played_lost(m)) return by_own_eyes(slot);
-    Poll& poll = votes.polls[slot];
-    if (responds_to_another(votes, poll.casts)) m.health.responses.note(seen.ended, *m.spec.check);
-    if (seen.outcome == Outcome::fail && passes_from_outside(votes, poll.casts, m.spec.datacenter))
+    if (is_told(*m.spec.check) || drill().played_lost(m)) return by_own_eyes(slot);
+    Poll& poll = votes_.polls[slot];
+    if (responds_to_another(votes_, poll.casts)) m.health.responses.note(seen.ended, *m.spec.check);
+    if (seen.outcome == Outcome::fail && passes_from_outside(votes_, poll.casts, m.spec.datacenter))
         m.health.passes.note(seen.begun, *m.spec.check);
     const bool passes = seen.outcome == Outcome::pass || seen.outcome == Outcome::degraded;
     if (poll.hints != 0 && passes && seen.begun >= poll.hinted) {
         for (NodeIndex n = 0; n < poll.casts.size(); ++n) {
             if (!(poll.hints & only(n))) continue;
-            poll.casts[n].object(votes.self(), poll.casts[n].row);
+            poll.casts[n].object(votes_.self(), poll.casts[n].row);
             out.message.votes.objections.push_back({m.id, n, poll.casts[n].row});
         }
         poll.hints = 0;
@@ -90,42 +90,42 @@ void Engine::State::poll(MemberSlot slot, const Observation& seen, Effects& out,
     compare_siblings(slot, out, now);
     if (m.health.has_returned() || poll.partitioned != 0 || m.health.dispute().kept) recount(slot, out, now);
     if (!dates_are_doubtful(m)) return;
-    for (MemberSlot other = 0; other < members.size(); ++other) // the first one was believed
-        if (other != slot && dates_are_doubtful(members[other])) cast(other, out, now);
+    for (MemberSlot other = 0; other < targets().size(); ++other) // the first one was believed
+        if (other != slot && dates_are_doubtful(targets()[other])) cast(other, out, now);
 }
 
 /// A node that hears no other one, and finds the certificates of several datacenters out of date, may have a
 /// wrong clock (L24). Where others are heard, their votes answer that.
-bool Engine::State::dates_are_doubtful(const MemberState& m) const {
+bool Voting::dates_are_doubtful(const MemberState& m) const {
     const auto out_of_date = [](const MemberState& o) {
         return o.health.last.reason == Reason::expired_certificate && o.health.last.outcome == Outcome::fail;
     };
-    if (votes.heard != only(votes.self()) || !out_of_date(m)) return false;
-    return std::ranges::any_of(members, [&](const MemberState& other) {
+    if (votes_.heard != only(votes_.self()) || !out_of_date(m)) return false;
+    return std::ranges::any_of(targets(), [&](const MemberState& other) {
         return other.datacenter != m.datacenter && out_of_date(other);
     });
 }
 
-bool Engine::State::somebody_cannot_see(const Poll& poll) const {
+bool Voting::somebody_cannot_see(const Poll& poll) const {
     // The role would be outdated before the peer's vote changes.
-    if (votes.cluster.pair && poll.casts[votes.cluster.peer()].failing) return true;
+    if (votes_.cluster.pair && poll.casts[votes_.cluster.peer()].failing) return true;
     for (NodeIndex n = 0; n < poll.casts.size(); ++n)
-        if (n != votes.self() && (votes.heard & only(n)) && poll.casts[n].vote != Vote::pass) return true;
+        if (n != votes_.self() && (votes_.heard & only(n)) && poll.casts[n].vote != Vote::pass) return true;
     return false;
 }
 
 /// What a report or a drill says of a member is no vote.
-void Engine::State::by_own_eyes(MemberSlot slot) {
-    members[slot].health.shared = as_seen(members[slot].health);
-    votes.kept.erase(members[slot].id);
+void Voting::by_own_eyes(MemberSlot slot) {
+    targets().edit(slot).health.shared = as_seen(targets()[slot].health);
+    votes_.kept.erase(targets()[slot].id);
 }
 
 /// Says what this node votes, if that is news.
-void Engine::State::cast(MemberSlot slot, Effects& out, Now now) {
-    if (!votes) return;
-    MemberState& m = members[slot];
-    if (is_told(*m.spec.check) || played_lost(m)) return by_own_eyes(slot);
-    const Cast& own = votes.polls[slot].casts[votes.self()];
+void Voting::cast(MemberSlot slot, Effects& out, Now now) {
+    if (!votes_) return;
+    MemberState& m = targets().edit(slot);
+    if (is_told(*m.spec.check) || drill().played_lost(m)) return by_own_eyes(slot);
+    const Cast& own = votes_.polls[slot].casts[votes_.self()];
     const bool fell_silent = m.health.works.verdict == Readiness::unready && is_silence(m.health.last.reason);
     const bool has_witness = !fell_silent || witnessed(m);
     const bool expired = now.mono - m.health.last.begun > vote_lasts(m);
@@ -136,9 +136,9 @@ void Engine::State::cast(MemberSlot slot, Effects& out, Now now) {
 }
 
 /// Returns whether the ballot is news.
-bool Engine::State::send_vote(MemberSlot slot, const MemberHealth& health, Vote vote, Effects& out) {
-    Cast& own = votes.polls[slot].casts[votes.self()];
-    Ballot ballot = ballot_of(members[slot].id, health, own, vote);
+bool Voting::send_vote(MemberSlot slot, const MemberHealth& health, Vote vote, Effects& out) {
+    Cast& own = votes_.polls[slot].casts[votes_.self()];
+    Ballot ballot = ballot_of(targets()[slot].id, health, own, vote);
     ballot.evidence = evidence_for(slot, health, ballot);
     if (ballot == own.ballot(ballot.member)) return false;
     own.say(ballot);
@@ -146,16 +146,16 @@ bool Engine::State::send_vote(MemberSlot slot, const MemberHealth& health, Vote 
     return true;
 }
 
-void Engine::State::await_witness(MemberSlot slot, Effects& out) {
-    if (std::ranges::find(votes.unwitnessed, slot) != votes.unwitnessed.end()) return;
-    const bool first = votes.unwitnessed.empty();
-    votes.unwitnessed.push_back(slot);
+void Voting::await_witness(MemberSlot slot, Effects& out) {
+    if (std::ranges::find(votes_.unwitnessed, slot) != votes_.unwitnessed.end()) return;
+    const bool first = votes_.unwitnessed.empty();
+    votes_.unwitnessed.push_back(slot);
     if (!first) return; // they have been asked just now
     std::size_t asked = 0;
-    for (const MemberState& other : members) {
+    for (const MemberState& other : targets()) {
         const bool elsewhere =
-            !other.datacenter || (!votes.cluster.pair && other.datacenter != members[slot].datacenter &&
-                                  other.datacenter != model->node.datacenter);
+            !other.datacenter || (!votes_.cluster.pair && other.datacenter != targets()[slot].datacenter &&
+                                  other.datacenter != model().node.datacenter);
         if (!elsewhere || !other.health.last.heard() || is_told(*other.spec.check)) continue;
         out.look.push_back(other.id);
         if (++asked == asked_elsewhere) return;
@@ -163,18 +163,28 @@ void Engine::State::await_witness(MemberSlot slot, Effects& out) {
 }
 
 /// Somebody has answered: who waited for that may vote.
-void Engine::State::hear_witnesses(Effects& out, Now now) {
-    if (votes.unwitnessed.empty()) return;
+void Voting::hear_witnesses(Effects& out, Now now) {
+    if (votes_.unwitnessed.empty()) return;
     const auto heard = [&](MemberSlot slot) {
-        const MemberHealth& h = members[slot].health;
+        const MemberHealth& h = targets()[slot].health;
         return h.works.verdict != Readiness::unready || !is_silence(h.last.reason) ||
-               witnessed(members[slot]);
+               witnessed(targets()[slot]);
     };
-    std::vector<MemberSlot> waited = std::exchange(votes.unwitnessed, {}), ready;
-    for (const MemberSlot slot : waited) (heard(slot) ? ready : votes.unwitnessed).push_back(slot);
+    std::vector<MemberSlot> waited = std::exchange(votes_.unwitnessed, {}), ready;
+    for (const MemberSlot slot : waited) (heard(slot) ? ready : votes_.unwitnessed).push_back(slot);
     for (const MemberSlot slot : ready) {
         cast(slot, out, now);
-        if (!played_lost(members[slot])) recount(slot, out, now);
+        if (!drill().played_lost(targets()[slot])) recount(slot, out, now);
+    }
+}
+
+void Voting::restore_verdicts() {
+    for (MemberSlot slot = 0; slot < votes_.polls.size(); ++slot) {
+        by_own_eyes(slot);
+        // The cluster may have had it up, and then its return would count as flapping. The votes decide anew.
+        Readiness& agreed = targets().edit(slot).health.shared->works;
+        if (agreed == Readiness::unready && !is_told(*targets()[slot].spec.check))
+            agreed = Readiness::undecided;
     }
 }
 

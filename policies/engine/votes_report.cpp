@@ -1,5 +1,5 @@
 // What a report says of the cluster: which name servers are heard, and which targets they see in two ways.
-#include "policies/engine/state.hpp"
+#include "policies/engine/parts.hpp"
 
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
@@ -109,104 +109,104 @@ Successor successor_of(const ServiceState& s, const ServiceContext& c, EndpointI
 
 } // namespace
 
-void Engine::State::report_votes(Report& r, Now now) const {
-    if (!votes) return;
+void Voting::report_votes(Report& r, Now now) const {
+    if (!votes_) return;
     ClusterReport& c = r.cluster.emplace();
-    c.name = votes.cluster.name;
-    c.self = votes.cluster.nodes[votes.self()].name;
-    c.cut_off = votes.cut_off;
-    c.has_etcd = static_cast<bool>(votes.cluster.etcd);
-    c.pair = votes.is_pair();
-    for (NodeIndex n = 0; n < votes.cluster.nodes.size(); ++n) {
-        const ClusterNode& node = votes.cluster.nodes[n];
-        const bool heard = (votes.heard & only(n)) != 0;
-        r.cluster->nodes.push_back({node.name, node.datacenter, node.witness, heard, votes.peers[n].since,
-                                    heard ? "" : votes.peers[n].why});
+    c.name = votes_.cluster.name;
+    c.self = votes_.cluster.nodes[votes_.self()].name;
+    c.cut_off = votes_.cut_off;
+    c.has_etcd = static_cast<bool>(votes_.cluster.etcd);
+    c.pair = votes_.is_pair();
+    for (NodeIndex n = 0; n < votes_.cluster.nodes.size(); ++n) {
+        const ClusterNode& node = votes_.cluster.nodes[n];
+        const bool heard = (votes_.heard & only(n)) != 0;
+        r.cluster->nodes.push_back({node.name, node.datacenter, node.witness, heard, votes_.peers[n].since,
+                                    heard ? "" : votes_.peers[n].why});
         ClusterReport::Node& shown = r.cluster->nodes.back();
-        const Assembly::Peer& peer = votes.peers[n];
-        shown.stopped = heard && !votes.is_present(n);
-        const auto stop = n == votes.self() ? std::optional(started) : peer.stopped;
+        const Assembly::Peer& peer = votes_.peers[n];
+        shown.stopped = heard && !votes_.is_present(n);
+        const auto stop = n == votes_.self() ? std::optional(started()) : peer.stopped;
         shown.rebooting = stop && now.mono - *stop < time_for_reboot;
         shown.version = peer.version;
-        if (n == votes.self()) {
+        if (n == votes_.self()) {
             shown.clock = Duration{};
             shown.differs.emplace();
-            if (votes.cluster.etcd) shown.etcd = votes.records_answer;
-        } else if (votes.is_present(n)) {
+            if (votes_.cluster.etcd) shown.etcd = votes_.records_answer;
+        } else if (votes_.is_present(n)) {
             shown.clock = peer.clock;
             if (peer.announced)
                 shown.etcd = peer.announced->etcd,
-                shown.differs = differing_sections(*model, *peer.announced);
+                shown.differs = differing_sections(model(), *peer.announced);
         }
     }
-    for (MemberSlot slot = 0; slot < members.size(); ++slot) {
-        const Poll& poll = votes.polls[slot];
-        r.members[slot].dispute = dispute_report(members[slot].health.dispute(), poll, votes);
+    for (MemberSlot slot = 0; slot < targets().size(); ++slot) {
+        const Poll& poll = votes_.polls[slot];
+        r.members[slot].dispute = dispute_report(targets()[slot].health.dispute(), poll, votes_);
         if (std::ranges::count(poll.casts, Vote::pass, &Cast::vote) < std::ssize(poll.casts) &&
-            !is_told(*members[slot].spec.check))
+            !is_told(*targets()[slot].spec.check))
             for (NodeIndex n = 0; n < poll.casts.size(); ++n)
-                r.members[slot].votes.push_back(votes.heard & only(n) ? poll.casts[n].vote : Vote::none);
+                r.members[slot].votes.push_back(votes_.heard & only(n) ? poll.casts[n].vote : Vote::none);
     }
     report_runners(r, now);
 }
 
 /// The alarms about nodes that this one does not reach.
-void Engine::State::report_nodes(Report& r, Now now) const {
-    for (NodeIndex n = 0; n < votes.cluster.nodes.size(); ++n) {
-        if ((votes.heard & only(n)) || now.mono - started < first_contact) continue;
-        const ClusterNode& node = votes.cluster.nodes[n];
+void Voting::report_nodes(Report& r, Now now) const {
+    for (NodeIndex n = 0; n < votes_.cluster.nodes.size(); ++n) {
+        if ((votes_.heard & only(n)) || now.mono - started() < first_contact) continue;
+        const ClusterNode& node = votes_.cluster.nodes[n];
         r.alarms.push_back(make_alarm(AlarmId::node_lost,
                                       "the name server " + node.name + " in " + node.datacenter +
-                                          " is unreachable: " + foreign_text(votes.peers[n].why),
-                                      votes.peers[n].since));
+                                          " is unreachable: " + foreign_text(votes_.peers[n].why),
+                                      votes_.peers[n].since));
         r.alarms.back().subject = node.name;
     }
-    for (std::size_t place = 0; place < votes.places.names.size(); ++place) {
-        const std::string& site = votes.places.names[place];
-        const auto since = offline_since(site, votes, *model, binding->references);
-        if (place == votes.places.own || !since || now.mono - *since < offline_warns_after) continue;
+    for (std::size_t place = 0; place < votes_.places.names.size(); ++place) {
+        const std::string& site = votes_.places.names[place];
+        const auto since = offline_since(site, votes_, model(), binding().references);
+        if (place == votes_.places.own || !since || now.mono - *since < offline_warns_after) continue;
         r.alarms.push_back(make_alarm(AlarmId::site_offline,
                                       site + " may have lost the Internet: no reference responds to " +
-                                          votes.names(votes.places.nodes[place] & votes.present()) +
+                                          votes_.names(votes_.places.nodes[place] & votes_.present()) +
                                           ", but one does to other name servers. If clients cannot reach " +
                                           site + ", drain it",
                                       *since, "", site));
     }
-    if (const std::string text = misplaced_node(*model); !text.empty())
-        r.alarms.push_back(make_alarm(AlarmId::unknown_datacenter, text, started));
-    const EtcdAccess& etcd = votes.cluster.etcd;
+    if (const std::string text = misplaced_node(model()); !text.empty())
+        r.alarms.push_back(make_alarm(AlarmId::unknown_datacenter, text, started()));
+    const EtcdAccess& etcd = votes_.cluster.etcd;
     for (std::size_t m = 0; m < etcd.hosts.size(); ++m) {
-        const auto fault = votes.etcd_faults.find(etcd.endpoints[m]);
+        const auto fault = votes_.etcd_faults.find(etcd.endpoints[m]);
         // While no member works, the alarm `shared_records` stands for all of them.
-        if (fault == votes.etcd_faults.end() || !votes.records_answer) continue;
-        const ClusterNode* host = etcd.hosts[m] ? &votes.cluster.nodes[*etcd.hosts[m]] : nullptr;
+        if (fault == votes_.etcd_faults.end() || !votes_.records_answer) continue;
+        const ClusterNode* host = etcd.hosts[m] ? &votes_.cluster.nodes[*etcd.hosts[m]] : nullptr;
         r.alarms.push_back(make_alarm(
             AlarmId::etcd_member, "the etcd member " + fault->first + " is failing: " + fault->second.problem,
             fault->second.since, "", host ? host->datacenter : ""));
         r.alarms.back().subject = host ? host->name : fault->first;
     }
-    if (!votes.informed && votes.cluster.nodes.size() > 1 && now.mono - started >= first_contact)
+    if (!votes_.informed && votes_.cluster.nodes.size() > 1 && now.mono - started() >= first_contact)
         r.alarms.push_back(make_alarm(AlarmId::old_state,
                                       "this name server has reached no other one since it started. It uses "
                                       "its own records, and may not know of a drain or a move",
-                                      started));
-    if (votes.cut_off)
+                                      started()));
+    if (votes_.cut_off)
         r.alarms.push_back(make_alarm(AlarmId::cut_off,
                                       "this name server reaches too few of the others, and no reference. Its "
                                       "answers stay as they are, and timeouts take no site out of rotation",
-                                      *votes.cut_off));
+                                      *votes_.cut_off));
 }
 
 /// Services with the same datacenter and the same node, or without one, are one entry.
-void Engine::State::report_runners(Report& r, Now now) const {
+void Voting::report_runners(Report& r, Now now) const {
     std::map<std::pair<DatacenterIndex, std::string>, ClusterReport::Runner> all;
-    for (const ServiceState& s : services) {
-        const Service& service = model->services[s.index];
+    for (const ServiceState& s : services()) {
+        const Service& service = model().services[s.index];
         if (service.hooks.empty()) continue;
         const ServiceContext c = context(s.index, now);
         for (EndpointIndex e = 0; e < service.endpoints.size(); ++e) {
             Successor next = successor_of(s, c, e);
-            const std::string node = next.node ? votes.cluster.nodes[*next.node].name : "";
+            const std::string node = next.node ? votes_.cluster.nodes[*next.node].name : "";
             ClusterReport::Runner& entry = all[{service.endpoints[e].datacenter, node}];
             if (entry.services == 0) entry = {c.datacenter(e), node, std::move(next.why), 0, service.title()};
             ++entry.services;
@@ -216,31 +216,31 @@ void Engine::State::report_runners(Report& r, Now now) const {
 }
 
 /// Without an etcd one name server alone may run the hooks.
-void Engine::State::report_runbook(Report& r) const {
-    NodeSet runbook = model->node.runbook && !votes.cluster.pair ? only(votes.self()) : 0;
-    for (NodeIndex n = 0; n < votes.peers.size(); ++n)
-        if (votes.peers[n].runbook && (votes.heard & only(n))) runbook |= only(n);
-    if (std::popcount(runbook) <= 1 || votes.cluster.etcd) return;
+void Voting::report_runbook(Report& r) const {
+    NodeSet runbook = model().node.runbook && !votes_.cluster.pair ? only(votes_.self()) : 0;
+    for (NodeIndex n = 0; n < votes_.peers.size(); ++n)
+        if (votes_.peers[n].runbook && (votes_.heard & only(n))) runbook |= only(n);
+    if (std::popcount(runbook) <= 1 || votes_.cluster.etcd) return;
     r.alarms.push_back(
         make_alarm(AlarmId::runbook,
-                   votes.names(runbook) + " are all set to run the hooks, and " +
-                       votes.cluster.nodes[static_cast<std::size_t>(std::countr_zero(runbook))].name +
+                   votes_.names(runbook) + " are all set to run the hooks, and " +
+                       votes_.cluster.nodes[static_cast<std::size_t>(std::countr_zero(runbook))].name +
                        " does. Set `node: {runbook: true}` on one of them only",
-                   started));
+                   started()));
 }
 
 /// What name servers see in two ways is one alarm for all targets of a datacenter.
-void Engine::State::report_disputes(Report& r, Now now) const {
+void Voting::report_disputes(Report& r, Now now) const {
     std::map<std::pair<NodeSet, std::string>, Split> splits;
-    for (MemberSlot slot = 0; slot < members.size(); ++slot) {
-        const MemberState& m = members[slot];
+    for (MemberSlot slot = 0; slot < targets().size(); ++slot) {
+        const MemberState& m = targets()[slot];
         const Dispute& dispute = m.health.dispute();
         if (!dispute.is_lasting(now.mono)) continue;
-        if (fails_for_both_sides(dispute, votes.polls[slot].casts, now.mono) && m.datacenter) {
-            add_errors_alarm(r.alarms, votes, m, now.mono);
+        if (fails_for_both_sides(dispute, votes_.polls[slot].casts, now.mono) && m.datacenter) {
+            add_errors_alarm(r.alarms, votes_, m, now.mono);
             continue;
         }
-        const Cast& objector = votes.polls[slot].casts[std::countr_zero(dispute.against)];
+        const Cast& objector = votes_.polls[slot].casts[std::countr_zero(dispute.against)];
         const bool everywhere =
             objector.evidence->breadth == Breadth::everywhere && m.health.verdict() == Readiness::ready;
         Split& split = splits[{dispute.against, everywhere ? "" : m.spec.datacenter}];
@@ -249,7 +249,8 @@ void Engine::State::report_disputes(Report& r, Now now) const {
         split.since = std::min(split.since, dispute.since);
         split.see |= dispute.passing;
     }
-    for (const auto& [who, split] : splits) r.alarms.push_back(alarm_of(votes, who.first, who.second, split));
+    for (const auto& [who, split] : splits)
+        r.alarms.push_back(alarm_of(votes_, who.first, who.second, split));
 }
 
 } // namespace fairway::policies

@@ -2,7 +2,7 @@
 // weights outlast their expiry (L19).
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
-#include "policies/engine/record_sync.hpp"
+#include "policies/engine/parts.hpp"
 #include "policies/engine/weight_texts.hpp"
 #include "policies/service/overrides/rulings.hpp"
 #include "policies/service/overrides/steering.hpp"
@@ -203,34 +203,34 @@ bool is_overtaken(const Override& o, const ServiceState& s, const ServiceContext
 
 } // namespace
 
-CommandResult Engine::State::judge_weights(const Scope& scope, const Override::Weights& given, bool force,
-                                           Now now) const {
+CommandResult Overrides::judge_weights(const Scope& scope, const Override::Weights& given, bool force,
+                                       Now now) const {
     CommandResult result{.accepted = true};
-    for (const ServiceIndex s : in_scope(scope)) {
+    for (const ServiceIndex s : services().in_scope(scope)) {
         const ServiceContext c = context(s, now);
         if (!means(scope.service, c.service.title())) continue; // it only is in the same group
-        const std::vector<unsigned> weights = weights_with(*model, c.service, given);
+        const std::vector<unsigned> weights = weights_with(model(), c.service, given);
         if (std::ranges::count(weights, 0U) == std::ssize(weights))
             return refused("every endpoint of " + scope.service + " would have weight 0");
-        if (!force && loses_last_site(services[s], c, weights))
+        if (!force && loses_last_site(services()[s], c, weights))
             return refused("Nothing was changed (--force does it anyway). Clients of " + c.service.title() +
                            " would have no healthy site");
         result.message = division_text(c, weights);
         for (EndpointIndex e = 0; e < weights.size(); ++e) {
-            const EndpointState& state = services[s].endpoints[e];
+            const EndpointState& state = services()[s].endpoints[e];
             const bool waits = state.delays.damping.suppressed ||
                                (state.readiness == Readiness::unready && !state.delays.last_resort);
-            if (weights[e] > 0 && services[s].start.served() && named(c.service, e, 1) &&
-                (!could_serve(services[s], c, e) || waits))
+            if (weights[e] > 0 && services()[s].start.served() && named(c.service, e, 1) &&
+                (!could_serve(services()[s], c, e) || waits))
                 result.details.push_back(
                     c.datacenter(e) +
-                    (could_serve(services[s], c, e)
+                    (could_serve(services()[s], c, e)
                          ? " is recovering, and gets its share when its hold-down or damping ends, or at "
                            "once if no other site is left."
                          : " is unhealthy or drained, and gets its share when it returns."));
         }
-        std::ranges::move(other_shares(services[s], c, weights), std::back_inserter(result.details));
-        if (std::string change = change_by_weights(services[s], c, weights); !change.empty())
+        std::ranges::move(other_shares(services()[s], c, weights), std::back_inserter(result.details));
+        if (std::string change = change_by_weights(services()[s], c, weights); !change.empty())
             result.details.push_back(std::move(change));
     }
     return result;
@@ -238,81 +238,81 @@ CommandResult Engine::State::judge_weights(const Scope& scope, const Override::W
 
 /// An override that repeats the configured weights is reset after they were written into the configuration.
 /// A node that has not read it yet would return to the former ones.
-std::optional<std::string> Engine::State::awaited_reload(const Override& o) const {
-    const auto index = model->find_service(Title::parse(o.scope.service)->name);
-    if (!votes || !index) return std::nullopt;
-    const Service& service = model->services[*index];
-    if (shares_by(service, weights_with(*model, service, o.weights)) !=
-        shares_by(service, weights_with(*model, service, {})))
+std::optional<std::string> Overrides::awaited_reload(const Override& o) const {
+    const auto index = model().find_service(Title::parse(o.scope.service)->name);
+    if (!votes() || !index) return std::nullopt;
+    const Service& service = model().services[*index];
+    if (shares_by(service, weights_with(model(), service, o.weights)) !=
+        shares_by(service, weights_with(model(), service, {})))
         return std::nullopt;
     const auto hash = [](const std::map<std::string, std::uint64_t>& sections, const char* name) {
         return sections.contains(name) ? sections.at(name) : 0;
     };
     NodeSet others = 0;
-    for (NodeIndex n = 0; n < votes.peers.size(); ++n)
-        if (const auto& announced = votes.peers[n].announced;
-            announced && n != votes.self() && votes.hears(n) && !votes.cluster.nodes[n].witness)
+    for (NodeIndex n = 0; n < votes().peers.size(); ++n)
+        if (const auto& announced = votes().peers[n].announced;
+            announced && n != votes().self() && votes().hears(n) && !votes().cluster.nodes[n].witness)
             for (const char* name : {"services", "templates"})
-                if (hash(announced->sections, name) != hash(model->sections, name)) others |= only(n);
+                if (hash(announced->sections, name) != hash(model().sections, name)) others |= only(n);
     if (others == 0) return std::nullopt;
     return "Nothing was changed (--force does it anyway). The services are configured differently on " +
-           votes.names(others) + ", where other weights may apply. Reload all name servers first";
+           votes().names(others) + ", where other weights may apply. Reload all name servers first";
 }
 
-CommandResult Engine::State::plan_weights(const SetOverride& set, Override& o, Now now) const {
+CommandResult Overrides::plan_weights(const SetOverride& set, Override& o, Now now) const {
     if (o.scope != Scope{.service = o.scope.service}) return refused("weights are set for one service");
-    const auto exact = model->find_titled(o.scope.service);
-    const ServiceIndex index = exact ? *exact : *model->find_service(Title::parse(o.scope.service)->name);
+    const auto exact = model().find_titled(o.scope.service);
+    const ServiceIndex index = exact ? *exact : *model().find_service(Title::parse(o.scope.service)->name);
     const ServiceContext c = context(index, now);
     if (const auto wrong = invalid_weights(set, c)) return refused(*wrong);
     o.weights = set.weights;
-    if (const Override* earlier = weighing(*model, c.service, overrides, now.wall)) {
+    if (const Override* earlier = weighing(model(), c.service, overrides_, now.wall)) {
         // The others would jump to the end of the shift.
         if (earlier->step < steps_of(*earlier) && set.weights.size() < c.service.endpoints.size())
             return refused(
                 "a shift is in progress, so name the weights of all datacenters. The traffic is at " +
-                division_text(c, weights_of(*model, c.service, overrides, now.wall)));
+                division_text(c, weights_of(model(), c.service, overrides_, now.wall)));
         for (const auto& one : earlier->weights)
             if (c.endpoint_in(one.first)) o.weights.insert(one);
     }
     o.over = set.over;
-    const std::vector<unsigned> present = weights_of(*model, c.service, overrides, now.wall);
+    const std::vector<unsigned> present = weights_of(model(), c.service, overrides_, now.wall);
     const std::vector<unsigned> first =
-        start_of_shift(services[index], c, present, weights_with(*model, c.service, o.weights));
+        start_of_shift(services()[index], c, present, weights_with(model(), c.service, o.weights));
     for (EndpointIndex e = 0; e < first.size() && steps_of(o) > 0; ++e)
         o.earlier_weights[c.datacenter(e)] = first[e];
     CommandResult result = judge_weights(o.scope, o.weights, set.force, now);
     if (!result.accepted) return result;
     if (const auto wrong = steps_of(o) > 0
-                               ? invalid_shift(c, present, weights_with(*model, c.service, o.weights))
+                               ? invalid_shift(c, present, weights_with(model(), c.service, o.weights))
                                : std::nullopt)
         return refused(*wrong);
     if (set.lasts < until_ended)
         result.details.push_back("After the expiry the configured weights apply: " +
-                                 division_text(c, weights_with(*model, c.service, {})) + ".");
+                                 division_text(c, weights_with(model(), c.service, {})) + ".");
     result.message = "the traffic of " + o.scope.service + (set.dry_run ? " would go" : " goes") + " from " +
                      division_text(c, present) + " to " + result.message + shift_text(o);
     return result;
 }
 
-CommandResult Engine::State::plan_partial_drain(const SetOverride& set, Override& o, Now now) const {
+CommandResult Overrides::plan_partial_drain(const SetOverride& set, Override& o, Now now) const {
     o.kind = Override::Kind::partial_drain;
     o.permille = static_cast<std::uint64_t>(std::min(999L, std::lround(set.share * 1000)));
     const std::string undivided = "the policies active_passive and all cannot divide traffic";
     std::map<std::string, std::vector<std::string>> unchanged; // titles, by the reason
     std::vector<std::string> changes;
     bool moves = false;
-    for (const ServiceIndex s : in_scope(o.scope)) {
+    for (const ServiceIndex s : services().in_scope(o.scope)) {
         const ServiceContext c = context(s, now);
         const std::string title = c.service.title();
-        if (!covers(o.scope, place_of(*model, c.service, title, o.scope.datacenter), true)) continue;
+        if (!covers(o.scope, place_of(model(), c.service, title, o.scope.datacenter), true)) continue;
         const EndpointIndex e = *c.endpoint_in(o.scope.datacenter);
         if (!divides_traffic(c.service.policy)) unchanged[undivided].push_back(title);
-        else if (drain_moves_traffic(services[s], c, e, kept_under(o))) {
+        else if (drain_moves_traffic(services()[s], c, e, kept_under(o))) {
             moves = true;
             if (changes.size() == most_changes_shown) continue;
             const double kept = std::min(kept_under(o), kept_by_others(o, c, e));
-            if (std::string change = change_by_drain(services[s], c, e, kept); !change.empty())
+            if (std::string change = change_by_drain(services()[s], c, e, kept); !change.empty())
                 changes.push_back(std::move(change));
         } else
             unchanged["no other site shares the traffic of " + o.scope.datacenter +
@@ -331,26 +331,26 @@ CommandResult Engine::State::plan_partial_drain(const SetOverride& set, Override
     return result;
 }
 
-bool Engine::State::must_stay(const Override& o, Now now) const {
+bool Overrides::must_stay(const Override& o, Now now) const {
     const auto undecided = [&](ServiceIndex s) {
-        return weighing(*model, model->services[s], overrides, now.wall) == &o &&
-               (!services[s].start.served() || awaits_configured_site(services[s], context(s, now), o));
+        return weighing(model(), model().services[s], overrides_, now.wall) == &o &&
+               (!services()[s].start.served() || awaits_configured_site(services()[s], context(s, now), o));
     };
-    return std::ranges::any_of(in_scope(o.scope), undecided) ||
+    return std::ranges::any_of(services().in_scope(o.scope), undecided) ||
            !judge_weights(o.scope, {}, false, now).accepted;
 }
 
-std::string Engine::State::void_weights(const Override& o, Now now) const {
+std::string Overrides::void_weights(const Override& o, Now now) const {
     if (o.kind != Override::Kind::weight) return {};
-    for (const ServiceIndex s : in_scope(o.scope))
+    for (const ServiceIndex s : services().in_scope(o.scope))
         if (std::string why = why_void(context(s, now), o); !why.empty()) return why;
     return {};
 }
 
-void Engine::State::report_weights(Report& r, Now now) const {
+void Overrides::report_weights(Report& r, Now now) const {
     constexpr Duration discarded_shown_for = 1h, verdicts_within = 10s;
-    for (const Override& o : overrides) {
-        const bool undecided = now.mono < std::max(now.at(o.expires), started) + verdicts_within;
+    for (const Override& o : overrides_) {
+        const bool undecided = now.mono < std::max(now.at(o.expires), started()) + verdicts_within;
         if (!o.overdue || (undecided && judge_weights(o.scope, {}, false, now).accepted)) continue;
         r.alarms.push_back(make_alarm(AlarmId::weights_overdue,
                                       "the weights " + weights_text(o.weights) + " expired at " +
@@ -358,10 +358,10 @@ void Engine::State::report_weights(Report& r, Now now) const {
                                           ". They stay until a site with a configured weight is healthy",
                                       now.at(o.expires), o.scope.service));
     }
-    for (const Override& o : overrides)
+    for (const Override& o : overrides_)
         if (const std::string why = void_weights(o, now); !why.empty())
             r.alarms.push_back(make_alarm(AlarmId::weights_conflict, why, now.at(o.since), o.scope.service));
-    for (const auto& [id, lost] : discarded_weights)
+    for (const auto& [id, lost] : discarded_weights_)
         if (now.mono - lost.when.mono < discarded_shown_for)
             r.alarms.push_back(
                 make_alarm(AlarmId::weights_conflict,
@@ -371,22 +371,22 @@ void Engine::State::report_weights(Report& r, Now now) const {
                            lost.when.mono, lost.is.scope.service));
 }
 
-std::string Engine::State::hidden_weights(Now now) const {
+std::string Overrides::hidden_weights(Now now) const {
     std::string text;
-    for (const Override& o : overrides)
+    for (const Override& o : overrides_)
         if (const std::string why = void_weights(o, now); !why.empty()) add_sentence(text, why);
     std::vector<std::string> stranded;
-    for (const ServiceState& s : services)
-        if (!overrides.empty() && weighs_only_drained(context(s.index, now)))
-            stranded.push_back(model->services[s.index].title());
+    for (const ServiceState& s : services())
+        if (!overrides_.empty() && weighs_only_drained(context(s.index, now)))
+            stranded.push_back(model().services[s.index].title());
     if (!stranded.empty())
         add_sentence(text, "An override keeps every datacenter with a weight out of rotation in " +
                                listed(stranded));
     std::vector<const Override*> hiding;
-    for (const Service& service : model->services) {
-        const Override* o = weighing(*model, service, overrides, now.wall);
+    for (const Service& service : model().services) {
+        const Override* o = weighing(model(), service, overrides_, now.wall);
         if (o && std::ranges::count(hiding, o) == 0 && void_weights(*o, now).empty() &&
-            weights_with(*model, service, o->weights) != weights_with(*model, service, {}))
+            weights_with(model(), service, o->weights) != weights_with(model(), service, {}))
             hiding.push_back(o);
     }
     if (hiding.empty()) return text;
@@ -400,14 +400,14 @@ std::string Engine::State::hidden_weights(Now now) const {
 }
 
 /// Why a shift may not advance; empty: it may.
-std::string Engine::State::shift_obstacle(const Override& o, Now now) const {
-    for (const ServiceIndex index : in_scope(o.scope)) {
-        const ServiceState& s = services[index];
+std::string Overrides::shift_obstacle(const Override& o, Now now) const {
+    for (const ServiceIndex index : services().in_scope(o.scope)) {
+        const ServiceState& s = services()[index];
         const ServiceContext c = context(index, now);
-        if (weighing(*model, c.service, overrides, now.wall) != &o) continue;
+        if (weighing(model(), c.service, overrides_, now.wall) != &o) continue;
         if (s.frozen) return "the service is frozen";
-        const auto from = shares_by(c.service, weights_with(*model, c.service, o.earlier_weights));
-        const auto to = shares_by(c.service, weights_with(*model, c.service, o.weights));
+        const auto from = shares_by(c.service, weights_with(model(), c.service, o.earlier_weights));
+        const auto to = shares_by(c.service, weights_with(model(), c.service, o.weights));
         for (EndpointIndex e = 0; e < to.size(); ++e) {
             const EndpointState& state = s.endpoints[e];
             const bool healthy = could_serve(s, c, e) && state.readiness == Readiness::ready &&
@@ -419,19 +419,19 @@ std::string Engine::State::shift_obstacle(const Override& o, Now now) const {
     return {};
 }
 
-bool Engine::State::advance_shifts(Effects& out, Now now) {
-    steering_due = Instant::max();
-    for (Override& o : overrides) {
+bool Overrides::advance_shifts(Effects& out, Now now) {
+    steering_due_ = Instant::max();
+    for (Override& o : overrides_) {
         if (o.steers() && !o.open_ended && !o.overdue)
-            steering_due = std::min(steering_due, now.at(o.expires));
+            steering_due_ = std::min(steering_due_, now.at(o.expires));
         if (o.kind != Override::Kind::weight || o.step >= steps_of(o)) continue;
         const auto log = [&](const std::string& what, Severity severity) {
             log_override(o, Change::override_set,
                          "the shift of " + o.scope.service + " to " + weights_text(o.weights) + " " + what,
                          out, now, severity);
         };
-        const auto concerned = in_scope(o.scope);
-        if (std::ranges::any_of(concerned, [&](ServiceIndex s) { return !services[s].start.served(); }))
+        const auto concerned = services().in_scope(o.scope);
+        if (std::ranges::any_of(concerned, [&](ServiceIndex s) { return !services()[s].start.served(); }))
             continue;
         const std::string obstacle = shift_obstacle(o, now);
         const bool changed = std::exchange(o.paused, obstacle) != obstacle;
@@ -445,22 +445,23 @@ bool Engine::State::advance_shifts(Effects& out, Now now) {
         if (o.step_since == Instant{}) o.step_since = now.mono;
         const bool overtaken = !concerned.empty() && std::ranges::all_of(concerned, [&](ServiceIndex s) {
             const ServiceContext c = context(s, now);
-            return weighing(*model, c.service, overrides, now.wall) == &o && is_overtaken(o, services[s], c);
+            return weighing(model(), c.service, overrides_, now.wall) == &o &&
+                   is_overtaken(o, services()[s], c);
         });
         if (overtaken || now.mono >= o.step_since + length) {
             o.step_since = now.mono;
             o.step = overtaken ? steps_of(o) : o.step + 1;
             out.overrides = true;
-            RecordSync(*this, out, now).share_step(o);
+            share_step(o, out);
             log(o.step == steps_of(o)
                     ? "is complete"
                     : "is at step " + std::to_string(o.step) + " of " + std::to_string(steps_of(o)),
                 Severity::info);
-            mark(o.scope);
+            services().mark(o.scope);
         }
-        if (o.step < steps_of(o)) steering_due = std::min(steering_due, o.step_since + length);
+        if (o.step < steps_of(o)) steering_due_ = std::min(steering_due_, o.step_since + length);
     }
-    return !marked.empty() && out.overrides;
+    return !services().marked().empty() && out.overrides;
 }
 
 } // namespace fairway::policies

@@ -151,9 +151,7 @@ struct Assembly {
     };
     using Elsewhere = Copy<Switch>;
     using Returning = Copy<Rejoin>;
-    std::map<std::string, Elsewhere> switches; ///< by service: those that other nodes have
-    std::map<std::string, Returning> rejoins;  ///< likewise: old primaries that other nodes will bring back
-    bool records_answer = false;               ///< the etcd, to this node
+    bool records_answer = false; ///< the etcd, to this node
     struct EtcdFault {
         std::string problem;
         Instant since{};
@@ -163,8 +161,6 @@ struct Assembly {
         SharedClaim is;
         Instant since{};
     };
-    /// These primaries are followed by other nodes, and wait here for one more probe. The key is the service.
-    std::map<std::string, ToldClaim> claims{};
     Instant asks_until{};
     /// The connections are being made until then, after a start or a new list of nodes. Unset: that is over.
     std::optional<Instant> connecting{};
@@ -202,5 +198,14 @@ struct Assembly {
     bool hears(NodeIndex n) const { return (heard & only(n)) != 0; }
     std::vector<std::optional<std::size_t>> place_of{}; ///< by datacenter
 };
+
+/// The operations that other nodes have, by service.
+struct PeerOperations {
+    std::map<std::string, Assembly::Elsewhere> switches;
+    std::map<std::string, Assembly::Returning> rejoins; ///< old primaries that other nodes will bring back
+};
+
+/// These primaries are followed by other nodes, and wait here for one more probe. The key is the service.
+using ToldClaims = std::map<std::string, Assembly::ToldClaim>;
 
 } // namespace fairway::policies

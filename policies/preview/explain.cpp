@@ -353,7 +353,7 @@ class Explainer {
 
 Explanation Engine::explain(ServiceIndex index, std::optional<IpAddress> client, Now now) const {
     ServiceContext c = state_->context(index, now);
-    const ServiceState& s = state_->services[index];
+    const ServiceState& s = state_->services()[index];
     Explanation out{
         .name = c.service.title(), .client = client ? client->to_string() : "", .ttl = s.plan.ttl};
     out.lines.push_back(

@@ -65,7 +65,7 @@ Switch as_approved(Switch w, bool skips_fence) {
 } // namespace
 
 std::vector<std::string> Engine::at_stake(const std::string& switch_id, Now now, bool skips_fence) const {
-    const ServiceState* s = whose(state_->services, switch_id);
+    const ServiceState* s = whose(state_->services(), switch_id);
     if (!s || !s->running->has_to_move()) return {};
     const ServiceContext c = state_->context(s->index, now);
     std::vector<std::string> lines;
@@ -82,7 +82,7 @@ std::vector<std::string> Engine::at_stake(const std::string& switch_id, Now now,
 
 std::vector<std::string> Engine::if_approved(const std::string& switch_id, const Report& report, Now now,
                                              bool skips_fence) const {
-    const ServiceState* s = whose(state_->services, switch_id);
+    const ServiceState* s = whose(state_->services(), switch_id);
     if (!s || !s->running->waits()) return {};
     const ServiceContext c = state_->context(s->index, now);
     const Switch w = as_approved(*s->running, skips_fence);

@@ -43,7 +43,9 @@ ServiceContext context_of(const ServiceContext& c, ServiceIndex other) {
             .votes = c.votes,
             .users = c.users,
             .tracks = c.tracks,
-            .databases = c.databases};
+            .databases = c.databases,
+            .operations = c.operations,
+            .peer_claims = c.peer_claims};
 }
 
 std::optional<EndpointIndex> seat(const ServiceState& s, const ServiceContext& c) {

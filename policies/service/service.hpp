@@ -181,6 +181,8 @@ struct ServiceContext {
     PlanCache* plans = nullptr;            ///< set where `all` is
     std::span<const SharedClaim> former_primaries{}; ///< that removed services have followed
     bool short_of_space = false;                     ///< in the state directory
+    const PeerOperations* operations = nullptr;      ///< set where `votes` is
+    const ToldClaims* peer_claims = nullptr;         ///< set where `votes` is
 
     const std::string& datacenter(EndpointIndex e) const { return model.datacenter_of(service, e).name; }
     std::optional<EndpointIndex> endpoint_in(std::string_view datacenter) const {

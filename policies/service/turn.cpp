@@ -56,7 +56,7 @@ void follow_primary(Turn& t) {
     const auto before = seat(t.s, t.c);
     // The record of the other name servers goes before this one's first choice (L27).
     const bool asks = t.c.votes && !t.s.followed &&
-                      (t.c.votes->asks(t.c.now.mono) || t.c.votes->claims.contains(t.c.service.title()));
+                      (t.c.votes->asks(t.c.now.mono) || t.c.peer_claims->contains(t.c.service.title()));
     if (asks) t.due(t.c.votes->asks_until);
     else if (!t.frozen) follow_precedent(t);
     end_supersessions(t);

@@ -74,9 +74,9 @@ bool has_operations(const ServiceState& s, const ServiceContext& c) {
         !s.history.ends.empty())
         return true;
     if (!s.preflight.running.empty() || s.history.failed_over || s.history.unproven) return true;
-    if (!c.votes || (c.votes->switches.empty() && c.votes->rejoins.empty())) return false;
+    if (!c.votes || (c.operations->switches.empty() && c.operations->rejoins.empty())) return false;
     const std::string title = c.service.title();
-    return c.votes->switches.contains(title) || c.votes->rejoins.contains(title);
+    return c.operations->switches.contains(title) || c.operations->rejoins.contains(title);
 }
 
 } // namespace
@@ -161,11 +161,11 @@ std::set<std::string> stateful_targets(const ServiceContext& c, EndpointIndex e)
 }
 
 std::vector<Operation<Switch>> switches_of(const ServiceState& s, const ServiceContext& c) {
-    return operations_of(s, c, &ServiceState::running, c.votes ? &c.votes->switches : nullptr);
+    return operations_of(s, c, &ServiceState::running, c.votes ? &c.operations->switches : nullptr);
 }
 
 std::vector<Operation<Rejoin>> rejoins_of(const ServiceState& s, const ServiceContext& c) {
-    return operations_of(s, c, &ServiceState::rejoin, c.votes ? &c.votes->rejoins : nullptr);
+    return operations_of(s, c, &ServiceState::rejoin, c.votes ? &c.operations->rejoins : nullptr);
 }
 
 bool is_at_work(const Switch& w) { return !w.waits() || w.fence.begun() || w.stepped.has_value(); }

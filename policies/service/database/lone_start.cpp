@@ -36,7 +36,8 @@ LoneStartDecision judge_lone_start(const ServiceState& s, const ServiceContext& 
         if (is_cut_off(votes)) next.basis = s.pair.basis; // An operator's --accept-claim lasts that long.
         const bool opening_is_over = !votes.was_away || next.reviewed >= votes.asks_until;
         const bool has_waited = next.abstains_since && opening_is_over;
-        const bool awaits = now - next.reviewed < records_arrive || votes.claims.contains(c.service.title());
+        const bool awaits =
+            now - next.reviewed < records_arrive || c.peer_claims->contains(c.service.title());
         return {next, has_waited && awaits};
     }
     next.basis = s.pair.basis;

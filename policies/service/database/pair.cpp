@@ -139,9 +139,9 @@ Basis inherited_basis(const ServiceState& s, const ServiceContext& c) {
 
 /// The peer has no record of a service that it has removed, but those of the others concern the same primary.
 bool awaits_record_of_database(const ServiceState& s, const ServiceContext& c) {
-    if (s.pair.basis != Basis::none || c.votes->claims.empty()) return false;
+    if (s.pair.basis != Basis::none || c.peer_claims->empty()) return false;
     return std::ranges::any_of(sharing_database(s, c), [&](ServiceIndex other) {
-        return !c.all[other].frozen && c.votes->claims.contains(c.model.services[other].title());
+        return !c.all[other].frozen && c.peer_claims->contains(c.model.services[other].title());
     });
 }
 
@@ -310,7 +310,7 @@ PairStanding after_accepted_claim(const ServiceState& s, const ServiceContext& c
 }
 
 bool is_in_contact(const ServiceState& s, const ServiceContext& c) {
-    return is_connected(s, c) && !c.votes->claims.contains(c.service.title());
+    return is_connected(s, c) && !c.peer_claims->contains(c.service.title());
 }
 
 std::optional<EndpointIndex> promoted_after_fence(const ServiceState& s, const ServiceContext& c) {

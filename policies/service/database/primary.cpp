@@ -39,7 +39,7 @@ FollowTerms terms_of(const ServiceState& s, const ServiceContext& c, std::span<c
     const bool goes_on = w && !w->rollback();
     if (goes_on && w->accepts_two_primaries() && w->step() >= SwitchStep::promote)
         terms.accepted = c.endpoint_in(w->to);
-    const bool has_records = c.votes && !c.votes->claims.contains(c.service.title());
+    const bool has_records = c.votes && !c.peer_claims->contains(c.service.title());
     if (!terms.accepted && has_records) terms.accepted = promoted_after_fence(s, c);
     if (!terms.accepted && has_records) terms.accepted = promoted_without_record(s, c, claims);
     if (goes_on && w->accepts_unknown() && w->step() >= SwitchStep::await_role)

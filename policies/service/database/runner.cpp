@@ -229,7 +229,7 @@ RunnersPreflight preflight_after_loss(const ServiceState& s, const ServiceContex
 }
 
 const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const ServiceContext& c) {
-    if (!c.votes || c.votes->switches.empty()) return nullptr;
+    if (!c.votes || c.operations->switches.empty()) return nullptr;
     const auto is_elsewhere = [&](const Operation<Switch>& w) {
         return w.copy && !w.orphaned && moves_with(s, c, *w.initiator);
     };
@@ -328,9 +328,9 @@ std::string pair_after_loss(const ServiceState& s, const ServiceContext& c, cons
 }
 
 const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceContext& c) {
-    if (!c.votes || c.votes->switches.empty()) return nullptr;
-    const auto found = c.votes->switches.find(c.service.title());
-    if (found == c.votes->switches.end()) return nullptr;
+    if (!c.votes || c.operations->switches.empty()) return nullptr;
+    const auto found = c.operations->switches.find(c.service.title());
+    if (found == c.operations->switches.end()) return nullptr;
     const Assembly::Elsewhere& held = found->second;
     const Switch& w = held.is;
     const Ability holder = ability_for(held.node, w.to, s, c), own = ability_for(c.votes->self(), w.to, s, c);
@@ -351,8 +351,8 @@ const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceConte
 
 const Rejoin* rejoin_left_behind(const ServiceState& s, const ServiceContext& c) {
     if (!c.votes || others_may_return(c) || !c.model.node.runbook) return nullptr;
-    const auto found = c.votes->rejoins.find(c.service.title());
-    if (found == c.votes->rejoins.end()) return nullptr;
+    const auto found = c.operations->rejoins.find(c.service.title());
+    if (found == c.operations->rejoins.end()) return nullptr;
     const Assembly::Peer& holder = c.votes->peers[found->second.node];
     const bool may_not = !c.votes->cluster.etcd && holder.announced &&
                          !has_runbook(found->second.node, found->second.is.to, c) && !found->second.is.alone;
@@ -368,14 +368,14 @@ std::optional<Instant> takeover_due(const ServiceContext& c) {
         if (!since || *since + any_node_takes_over <= c.now.mono) return std::nullopt;
         return *since + any_node_takes_over;
     };
-    const auto of_switch = due(c.votes->switches);
-    return of_switch ? of_switch : due(c.votes->rejoins);
+    const auto of_switch = due(c.operations->switches);
+    return of_switch ? of_switch : due(c.operations->rejoins);
 }
 
 bool rejoined_elsewhere(const ServiceContext& c, const Rejoin& rejoin) {
     if (!c.votes) return false;
-    const auto found = c.votes->rejoins.find(c.service.title());
-    if (found == c.votes->rejoins.end() || c.votes->orphaned(found->second)) return false;
+    const auto found = c.operations->rejoins.find(c.service.title());
+    if (found == c.operations->rejoins.end() || c.votes->orphaned(found->second)) return false;
     const NodeIndex other = found->second.node;
     const bool is_ours = has_runbook(c.votes->self(), rejoin.to, c);
     const bool by_role = !c.votes->cluster.etcd && has_runbook(other, rejoin.to, c) != is_ours &&
@@ -394,8 +394,8 @@ std::optional<Instant> others_may_return(const ServiceContext& c) {
 }
 
 const Switch* orphaned_switchover(const ServiceState& s, const ServiceContext& c) {
-    const auto found = c.votes->switches.find(c.service.title());
-    if (found == c.votes->switches.end() || !c.votes->orphaned(found->second)) return nullptr;
+    const auto found = c.operations->switches.find(c.service.title());
+    if (found == c.operations->switches.end() || !c.votes->orphaned(found->second)) return nullptr;
     const Switch& w = found->second.is;
     const bool holds_primary = w.no_loss() && w.fence.begun() && w.step() <= SwitchStep::unfence;
     return holds_primary && c.endpoint_in(w.to) && void_reason(w, s, c).empty() ? &w : nullptr;

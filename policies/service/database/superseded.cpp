@@ -116,7 +116,7 @@ void follow_precedent(Turn& t) {
     const auto known = precedent ? shared_claim_of(*precedent->of, t.c.model) : former_primary(t.s, t.c);
     if (!known) return;
     const SharedClaim& claim = *known;
-    if (t.c.votes && t.c.votes->claims.contains(claim.service)) return; // a newer record is about to apply
+    if (t.c.votes && t.c.peer_claims->contains(claim.service)) return; // a newer record is about to apply
     t.s.followed = Followed{*t.c.endpoint_in(claim.datacenter), claim.epoch, claim.system, claim.counted_by};
     take_supersessions(t.s, t.c, claim);
     t.why = "the primary database is in " + claim.datacenter + ", where " + claim.service +

@@ -119,9 +119,9 @@ bool is_outdated(const Switch& w, const Switch& other) {
 }
 
 bool is_outdated(const Switch& w, const ServiceContext& c) {
-    if (!c.votes || c.votes->switches.empty()) return false;
-    const auto other = c.votes->switches.find(c.service.title());
-    return other != c.votes->switches.end() && is_outdated(w, other->second.is);
+    if (!c.votes || c.operations->switches.empty()) return false;
+    const auto other = c.operations->switches.find(c.service.title());
+    return other != c.operations->switches.end() && is_outdated(w, other->second.is);
 }
 
 std::string void_reason(const Switch& w, const ServiceState& s, const ServiceContext& c) {

@@ -76,7 +76,7 @@ void Gate::check_current() {
     if (c_.votes->asks(c_.now.mono))
         add(not_current, waits, "the other name servers have not been queried yet").due =
             c_.votes->asks_until;
-    if (c_.votes->claims.contains(c_.service.title()))
+    if (c_.peer_claims->contains(c_.service.title()))
         add(not_current, waits, "another name server follows a newer primary");
 }
 

@@ -236,8 +236,8 @@ void run_rejoin(Turn& t) {
 
 std::optional<NodeIndex> rejoin_runner(const ServiceState& s, const ServiceContext& c) {
     if (!c.votes || s.rejoin) return std::nullopt;
-    const auto held = c.votes->rejoins.find(c.service.title());
-    if (held != c.votes->rejoins.end() && !c.votes->orphaned(held->second)) return held->second.node;
+    const auto held = c.operations->rejoins.find(c.service.title());
+    if (held != c.operations->rejoins.end() && !c.votes->orphaned(held->second)) return held->second.node;
     const auto place = seat(s, c);
     const auto runs = place ? runs_hooks(s, c, *place, true) : std::nullopt;
     return runs != c.votes->self() ? runs : std::nullopt;
@@ -247,8 +247,9 @@ std::optional<Rejoin> stalled_rejoin(const ServiceState& s, const ServiceContext
     if (!c.service.hooks.contains(Hook::Step::rejoin)) return std::nullopt;
     const Rejoin* known = s.rejoin ? &*s.rejoin : nullptr;
     if (c.votes && !known) {
-        const auto other = c.votes->rejoins.find(c.service.title());
-        if (other != c.votes->rejoins.end() && !has_ended(other->second.is, s)) known = &other->second.is;
+        const auto other = c.operations->rejoins.find(c.service.title());
+        if (other != c.operations->rejoins.end() && !has_ended(other->second.is, s))
+            known = &other->second.is;
     }
     if (known) {
         const bool held = is_held_by_lost_peer(*known, s, c) || is_held_by_freeze(*known, s, c);

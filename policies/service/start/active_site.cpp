@@ -41,11 +41,11 @@ const ActiveSite* reported_active_site(const ServiceState& s, const ServiceConte
 /// The site that a switch of another node has yet to leave. A first place anywhere else would bypass that
 /// switch.
 std::optional<EndpointIndex> site_of_open_switch(const ServiceState& s, const ServiceContext& c) {
-    if (!c.votes || c.votes->switches.empty() || s.latch.active || s.start.served() ||
+    if (!c.votes || c.operations->switches.empty() || s.latch.active || s.start.served() ||
         c.service.follows_primary() || !std::holds_alternative<ActivePassive>(c.service.policy))
         return std::nullopt;
-    const auto other = c.votes->switches.find(c.service.title());
-    const bool is_open = other != c.votes->switches.end() && other->second.is.has_to_move();
+    const auto other = c.operations->switches.find(c.service.title());
+    const bool is_open = other != c.operations->switches.end() && other->second.is.has_to_move();
     return is_open ? c.endpoint_in(other->second.is.from) : std::nullopt;
 }
 

@@ -104,7 +104,7 @@ bool goes_on(const ServiceState& s) { return s.start.keeps_plan() || s.start.was
 bool awaits_others(const Turn& t) {
     const Assembly* votes = t.c.votes;
     if (!votes || t.c.now.mono >= votes->asks_until) return false;
-    if (votes->claims.contains(t.c.service.title())) return true;
+    if (t.c.peer_claims->contains(t.c.service.title())) return true;
     return goes_on(t.s) ? votes->was_away && votes->connecting.has_value() : votes->asks(t.c.now.mono);
 }
 
@@ -311,8 +311,8 @@ AnswerPlan plan_of(const Turn& t, const Chosen& chosen) {
 /// The one that other name servers follow, while this one still probes the databases.
 std::optional<EndpointIndex> told_primary(const Turn& t) {
     if (!t.c.votes) return std::nullopt;
-    const auto told = t.c.votes->claims.find(t.c.service.title());
-    if (told == t.c.votes->claims.end() || is_behind_probes(told->second.is, t.c)) return std::nullopt;
+    const auto told = t.c.peer_claims->find(t.c.service.title());
+    if (told == t.c.peer_claims->end() || is_behind_probes(told->second.is, t.c)) return std::nullopt;
     return t.c.endpoint_in(told->second.is.datacenter);
 }
 
