@@ -276,6 +276,12 @@ template<class A> void transfer(A& a, Is<Outages> auto& outages) {
     });
 }
 
+void transfer(auto& a, Is<TeamReports> auto& teams) {
+    a.list(teams.all, 13, [&](auto& t) {
+        a(t.has_copy, t.generation), a.fixed(t.writer), a(t.served, t.left_out);
+    });
+}
+
 void transfer(auto&, Is<Goodbye> auto&) {}
 void transfer(auto&, Is<NotKnown> auto&) {}
 

@@ -99,10 +99,23 @@ struct Outages {
     std::vector<policies::ServiceOutage> all;
 };
 
+/// The sender's copy of each team's names, by team. Only a node whose configuration has `teams` sends it.
+struct TeamReports {
+    struct One {
+        bool has_copy = false;
+        std::uint64_t generation = 0, writer = 0; ///< of the copy
+        std::uint64_t served = 0;                 ///< the generation that is on disk and in the answers
+        std::uint32_t left_out = 0;               ///< how many of its names are not served
+        bool operator==(const One&) const = default;
+    };
+    std::map<std::string, One> all;
+    bool operator==(const TeamReports&) const = default;
+};
+
 struct NotKnown {}; ///< of a later version
 
 using PeerMessage = std::variant<NotKnown, Hello, CheckNames, Votes, Heartbeat, Goodbye, ServiceAnswers,
-                                 Order, OrderEnd, ZoneNumbers, Incidents, Outages>;
+                                 Order, OrderEnd, ZoneNumbers, Incidents, Outages, TeamReports>;
 
 /// The largest that is read: the list of a million checks.
 constexpr std::size_t most_peer_message = 16 << 20;

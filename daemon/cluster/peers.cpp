@@ -230,6 +230,27 @@ std::optional<Votes> Peers::translated(NodeMessage message) const {
 void Peers::tell_all(NodeIndex n) {
     if (const auto all = translated(callbacks_.controller.engine().full_message(loop_.now()))) send(n, *all);
     if (callbacks_.zones) send(n, callbacks_.zones());
+    if (const auto teams = callbacks_.teams ? callbacks_.teams() : TeamReports(); !teams.all.empty())
+        send(n, teams);
+}
+
+void Peers::tell_teams() {
+    for (NodeIndex n = 0; callbacks_.teams && n < peers_.size(); ++n)
+        if (peers_[n].greeted) send(n, callbacks_.teams());
+}
+
+void Peers::take(NodeIndex n, TeamReports teams) {
+    peers_[n].teams = std::move(teams);
+    if (callbacks_.heard_teams) callbacks_.heard_teams();
+}
+
+std::map<std::string, TeamReports> Peers::team_reports() const {
+    std::map<std::string, TeamReports> all;
+    for (NodeIndex n = 0; n < peers_.size(); ++n)
+        if (const Peer& peer = peers_[n];
+            peer.greeted && !peer.left && (peer.has_beaten || !peer.teams.all.empty()))
+            all[cluster_.nodes[n].name] = peer.teams;
+    return all;
 }
 
 void Peers::tell_zones() {

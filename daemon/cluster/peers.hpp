@@ -41,6 +41,8 @@ class Peers {
         std::function<ZoneNumbers()> zones{}; ///< as this node serves them
         std::function<void(const std::string& node, const ZoneNumbers&)> heard_zones{};
         std::function<void(const policies::ServiceOutage&)> heard_outage{}; ///< in the times of this clock
+        std::function<TeamReports()> teams{};                               ///< as this node has them
+        std::function<void()> heard_teams{};                                ///< team_reports() has changed
     };
     Peers(Loop& loop, PeerStreams& streams, const Cluster& cluster, Callbacks callbacks);
 
@@ -50,6 +52,9 @@ class Peers {
     void tell_zones();                                   ///< whenever a number is another
     void tell_incidents(const policies::IncidentNews& news);
     void tell_outage(const policies::ServiceOutage& outage); ///< one that has ended
+    void tell_teams();
+    /// Of each other node that is connected, by its name. It is empty if the node has sent none.
+    std::map<std::string, TeamReports> team_reports() const;
     void say_goodbye();
     bool hears(std::string_view node) const;
     /// Has the node carry the command out, whose switch it is. `done` is called once, at the latest after
@@ -81,6 +86,7 @@ class Peers {
         /// records without its votes.
         std::vector<policies::NodeMessage> first;
         bool has_beaten = false;
+        TeamReports teams{};
     };
 
     void opened(NodeIndex n);
@@ -98,6 +104,7 @@ class Peers {
     void take(NodeIndex n, Incidents incidents);
     WallTime::duration clock_ahead(NodeIndex n) const;
     void take(NodeIndex n, Outages outages);
+    void take(NodeIndex n, TeamReports teams);
     void take(NodeIndex, const NotKnown&) {}
     bool runs_hooks() const;
     void greet(NodeIndex n);
