@@ -11,6 +11,7 @@
 #include <deque>
 #include <map>
 #include <mutex>
+#include <set>
 #include <vector>
 
 namespace fairway::daemon {
@@ -43,7 +44,9 @@ struct Events::Ring {
     mutable std::mutex mutex;
     std::condition_variable news;
     std::deque<std::shared_ptr<const Frame>> frames;
-    std::uint64_t last = 0; ///< number of the newest
+    std::size_t bytes = 0;                    ///< of the frames
+    std::uint64_t last = 0;                   ///< number of the newest
+    std::set<const std::uint64_t*> positions; ///< the newest event that each reader has
     bool closed = false;
     unsigned streams = 0;
 
@@ -68,9 +71,18 @@ struct Events::Ring {
     }
 
     std::uint64_t first() const { return last - frames.size() + 1; }
+
+    void trim() {
+        const auto awaits_first = [this](const std::uint64_t* at) { return *at + 1 == first(); };
+        while (frames.size() > kept &&
+               (bytes > most_backlog || std::ranges::none_of(positions, awaits_first))) {
+            bytes -= frames.front()->text().size();
+            frames.pop_front();
+        }
+    }
 };
 
-/// One stream's place in the ring; counted as long as it lives.
+/// One stream's place in the ring; counted as long as it lives. Its creator holds the ring's mutex.
 class Events::Reader {
   public:
     Reader(std::shared_ptr<Ring> ring, const HttpRequest& request, std::uint64_t at)
@@ -80,11 +92,15 @@ class Events::Reader {
           still_may_(request.still_may),
           connection_(request.connection),
           stranger_(request.anybody),
-          at_(at) {}
+          at_(at) {
+        ring_->positions.insert(&at_);
+    }
     Reader(const Reader&) = delete;
     ~Reader() {
         const std::lock_guard hold(ring_->mutex);
         --ring_->streams;
+        ring_->positions.erase(&at_);
+        ring_->trim();
         if (--quota_.readers[peer_] == 0) quota_.readers.erase(peer_);
     }
 
@@ -104,6 +120,7 @@ class Events::Reader {
         Frames news;
         for (std::size_t size = 0; at_ < ring_->last && size < most; size += news.back()->text().size())
             news.push_back(ring_->frames[static_cast<std::size_t>(++at_ - ring_->first())]);
+        ring_->trim();
         hold.unlock(); // whoever publishes waits for no reader
         std::string text;
         for (const auto& frame : news) text += stranger_ ? frame->for_strangers() : frame->text();
@@ -151,8 +168,9 @@ void Events::publish(std::string_view event, std::string_view data) {
         frame.reserve(framing + event.size() + data.size());
         frame.append("id: ").append(std::to_string(++ring_->last)).append("\nevent: ");
         frame.append(event).append("\ndata: ").append(data).append("\n\n");
+        ring_->bytes += frame.size();
         ring_->frames.push_back(std::make_shared<const Frame>(std::move(frame)));
-        if (ring_->frames.size() > kept) ring_->frames.pop_front();
+        ring_->trim();
     }
     ring_->news.notify_all();
 }

@@ -4,9 +4,9 @@
 //     event: transition
 //     data: {"id":42,"change":"failover",...}
 //
-// All streams read one ring of the newest events, each at its own place: a reader costs a number, and one
-// that falls out of the ring is dropped. Who comes back with Last-Event-ID goes on where it was, if that is
-// still in the ring. publish() never waits for a reader.
+// All streams read one ring of the newest events, each at its own place. The ring grows while a reader has a
+// backlog, and one that falls out of it is dropped. Who comes back with Last-Event-ID goes on where it was,
+// if that is still in the ring. publish() never waits for a reader.
 #pragma once
 
 #include "config/web_settings.hpp"
@@ -20,7 +20,10 @@ namespace fairway::daemon {
 
 class Events {
   public:
-    static constexpr std::size_t kept = 1024;    ///< events: some megabytes in the worst hour
+    static constexpr std::size_t kept = 1024; ///< events: some megabytes in the worst hour
+    /// In bytes. The loss of a datacenter with 2,000 services publishes about 10 MB faster than any reader
+    /// reads.
+    static constexpr std::size_t most_backlog = 32 << 20;
     static constexpr unsigned most_streams = 16; ///< each holds a connection and its thread
     static constexpr unsigned most_per_peer = 6; ///< browsers open as many to one server
     static constexpr unsigned most_local = 16;   ///< over the control socket, whatever others hold

@@ -71,8 +71,24 @@ TEST_CASE("a slow reader is dropped, and delays nobody") {
     Events events(10ms);
     const auto slow = events.stream(from("a"));
     slow.more();
-    for (std::size_t i = 0; i <= Events::kept; ++i) events.publish("transition", std::string(100, 'x'));
+    const std::string data(1000, 'x');
+    for (std::size_t i = 0; i <= Events::most_backlog / data.size(); ++i) events.publish("transition", data);
     CHECK(slow.more() == "");
+}
+
+TEST_CASE("a reader gets every event of an incident of 2,000 services, and then the backlog is freed") {
+    constexpr std::size_t burst = 22'000;
+    Events events(10ms);
+    const auto reader = events.stream(from("a"));
+    reader.more();
+    for (std::size_t i = 0; i < burst; ++i) events.publish("transition", std::string(700, 'x'));
+    std::size_t received = 0;
+    for (std::string text = reader.more(); text.starts_with("id: "); text = reader.more())
+        for (std::size_t at = 0; (at = text.find("\n\n", at)) != std::string::npos; at += 2) ++received;
+    CHECK(received == burst);
+    const auto late = events.stream(from("a", "1"));
+    late.more();
+    CHECK(late.more() == ": still here\n\n");
 }
 
 TEST_CASE("streams are few, in all and for each peer, and give their place back") {
