@@ -150,6 +150,30 @@ void open_journal_db(OpenedState& o, WallTime now) {
     }
 }
 
+/// The entries of JournalRank::routine and JournalRank::move, which are also the first to go from a queue.
+bool is_single_transition(const JournalEntry& e) {
+    if (e.kind != JournalEntry::Kind::transition) return false;
+    return !e.what.starts_with("switch-") && !e.what.starts_with("rejoin-") && !e.what.starts_with("override-");
+}
+
+/// Reduces the entries of a failed write to those that are retried. The newest is always among them, so that a
+/// quiet server notices the recovery with its next heartbeat.
+void retain_for_retry(std::vector<JournalEntry>& entries) {
+    if (entries.empty()) return;
+    JournalEntry newest = std::move(entries.back());
+    entries.pop_back();
+    std::erase_if(entries, is_single_transition);
+    for (const bool spares_commands : {true, false}) {
+        std::size_t excess = entries.size() - std::min(entries.size(), Storage::most_retained - 1);
+        std::erase_if(entries, [&](const JournalEntry& e) {
+            const bool goes = excess > 0 && !(spares_commands && e.kind == JournalEntry::Kind::command);
+            excess -= goes ? 1 : 0;
+            return goes;
+        });
+    }
+    entries.push_back(std::move(newest));
+}
+
 }
 
 OpenedState open_state(const fs::path& directory, WallTime now, JournalBounds bounds) {
@@ -200,7 +224,8 @@ void Storage::enqueue(Pending pending) {
 
 void Storage::append(JournalEntry entry) {
     const std::lock_guard hold(mutex_);
-    entries_.size() < most_lines ? entries_.push_back(std::move(entry)) : static_cast<void>(++lost_);
+    const std::size_t room = most_lines + (is_single_transition(entry) ? 0 : most_retained);
+    entries_.size() < room ? entries_.push_back(std::move(entry)) : static_cast<void>(++lost_);
     schedule();
 }
 
@@ -220,7 +245,7 @@ void Storage::turn() {
     scheduled_ = false;
     auto batch = std::exchange(writes_, {});
     const auto end = entries_.begin() + static_cast<std::ptrdiff_t>(std::min(entries_.size(), lines_a_turn));
-    const std::vector entries(std::make_move_iterator(entries_.begin()), std::make_move_iterator(end));
+    std::vector entries(std::make_move_iterator(entries_.begin()), std::make_move_iterator(end));
     entries_.erase(entries_.begin(), end);
     std::vector<JournalAnswer> answers;
     if (entries_.empty()) answers.swap(answers_); // they refer to lines, which have to be written first
@@ -232,7 +257,8 @@ void Storage::turn() {
         if (file == next) write_file(*next++);
         else write_all({std::exchange(next, file), file});
     }
-    if (!entries.empty() || !answers.empty()) journal_all(entries, answers, lost);
+    if (!entries.empty() || !answers.empty() || !unwritten_.empty())
+        journal_all(std::move(entries), answers, lost);
 }
 
 void Storage::write_file(const Pending& file) {
@@ -263,8 +289,10 @@ void Storage::write_all(std::span<Pending> batch) {
     } catch (const std::exception&) {} // what was committed is safe all the same
 }
 
-void Storage::journal_all(const std::vector<JournalEntry>& entries, const std::vector<JournalAnswer>& answers,
+void Storage::journal_all(std::vector<JournalEntry> fresh, const std::vector<JournalAnswer>& answers,
                           std::size_t lost) {
+    std::vector<JournalEntry> entries = std::exchange(unwritten_, {});
+    std::ranges::move(fresh, std::back_inserter(entries));
     try {
         if (!opened_.journal)
             opened_.journal = std::make_unique<JournalDb>(opened_.journal_file, opened_.bounds);
@@ -274,9 +302,8 @@ void Storage::journal_all(const std::vector<JournalEntry>& entries, const std::v
         tell_journal(lost ? counted(lost, "line") + " lost: the queue had no room" : "");
     } catch (const std::exception& e) {
         tell_journal(e.what());
-        // The newest entry is retried with the next heartbeat, so that a quiet server notices the recovery.
-        const std::lock_guard hold(mutex_);
-        if (entries_.empty() && !entries.empty()) entries_.push_back(entries.back());
+        retain_for_retry(entries);
+        unwritten_ = std::move(entries);
     }
 }
 

@@ -49,6 +49,8 @@ class Storage : public StateStore {
     static constexpr std::size_t most_writes = 16384;
     static constexpr std::size_t most_lines = 131072; // a first start has 11 for a service in 4 datacenters
     static constexpr std::size_t lines_a_turn = 2048;
+    /// The room for entries other than single transitions, while the journal fails or its queue is full.
+    static constexpr std::size_t most_retained = 8192;
 
     using Post = std::function<void(std::function<void()>)>; ///< into the control loop
     using Clock = std::function<WallTime()>;                 ///< called in the storage thread
@@ -82,7 +84,7 @@ class Storage : public StateStore {
     void turn();
     void write_all(std::span<Pending> batch);
     void write_file(const Pending& file);
-    void journal_all(const std::vector<JournalEntry>& entries, const std::vector<JournalAnswer>& answers,
+    void journal_all(std::vector<JournalEntry> fresh, const std::vector<JournalAnswer>& answers,
                      std::size_t lost);
     void tell_journal(const std::string& error);
 
@@ -91,7 +93,8 @@ class Storage : public StateStore {
     Post post_;
     Clock clock_;
     std::function<void(std::string)> journal_state_;
-    std::string journal_error_; ///< storage thread's
+    std::string journal_error_;           ///< storage thread's
+    std::vector<JournalEntry> unwritten_; ///< storage thread's: the next turn retries them
 
     std::mutex mutex_;
     std::vector<Pending> writes_;

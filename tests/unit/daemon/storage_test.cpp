@@ -310,6 +310,31 @@ TEST_CASE("the recovery of the journal is noticed without a new entry") {
     CHECK(d.journal_well.get_future().wait_for(10s) == std::future_status::ready);
 }
 
+TEST_CASE("commands and switches from the time of a failing disk reach the journal later, in order") {
+    Disk d;
+    auto storage = d.open();
+    Database other(d.directory() / "journal.db", "NORMAL");
+    other.run("CREATE TRIGGER full BEFORE INSERT ON entries BEGIN SELECT raise(FAIL, 'full'); END");
+    const auto fail = [&](JournalEntry::Kind kind, const char* what, std::size_t times = 1) {
+        while (times-- > 0) storage->append({.kind = kind, .at = today, .what = what, .record = "{}"});
+        REQUIRE(storage->pause(60s));
+        storage->resume();
+    };
+    using enum JournalEntry::Kind;
+    fail(command, "drain");
+    fail(evidence, "outage", Storage::most_retained + 100);
+    fail(transition, "switch-done");
+    fail(transition, "member-down", 100);
+    fail(command, "end drain");
+    other.run("DROP TRIGGER full");
+    CHECK(Disk::write(*storage, a_write()) == "");
+    REQUIRE(d.journal_well.get_future().wait_for(60s) == std::future_status::ready);
+    Statement written(other, "SELECT group_concat(what) FROM (SELECT what FROM entries ORDER BY seq)");
+    REQUIRE(written.step());
+    CHECK(written.text(0) == "drain,switch-done,end drain");
+    CHECK(other.number("SELECT count(*) FROM evidence") < std::int64_t{Storage::most_retained});
+}
+
 TEST_CASE("a journal that had nothing to write is not said to write again") {
     Disk d;
     auto storage = d.open();
