@@ -328,7 +328,7 @@ class ReportBuilder {
         std::ranges::move(journal_gaps(journal_, first_, until_, subject_.unwritten_since),
                           std::back_inserter(notes_));
         if (const auto oldest = journal_.pruned_before(); oldest && *oldest > first_)
-            notes_.push_back("The journal has deleted its entries from before " + to_string(*oldest) +
+            notes_.push_back("The journal has deleted entries from before " + to_string(*oldest) +
                              ", so this report is incomplete.");
         if (timeline_.omitted())
             notes_.push_back("The timeline omits " + counted(timeline_.omitted(), "line") +

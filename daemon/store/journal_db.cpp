@@ -26,6 +26,14 @@ CREATE INDEX IF NOT EXISTS evidence_by_subject ON evidence(what, service);
 /// How many more go than came: what is far above its bounds shrinks, and a write of state waits for a moment.
 constexpr std::size_t trimmed_besides = 100;
 
+/// For so many bytes of the limit, one of the newest entries is kept whatever its rank. That is about a fifth
+/// of the space, so the history has the details of the last events even if commands have filled the journal.
+constexpr std::int64_t bytes_per_recent_entry = 4096;
+
+constexpr std::string_view not_newest_transition =
+    "seq <> coalesce((SELECT seq FROM entries WHERE transition IS NOT NULL"
+    " ORDER BY transition DESC LIMIT 1), 0)";
+
 constexpr std::array<std::string_view, 6> kinds{"transition", "command",  "hook",
                                                 "reload",     "incident", "evidence"};
 
@@ -47,6 +55,7 @@ std::optional<JournalEntry::Kind> journal_kind(std::string_view word) {
 JournalDb::JournalDb(const std::filesystem::path& file, JournalBounds bounds)
     : db_(file, "NORMAL"), bounds_(bounds) {
     db_.run(std::string(journal_schema));
+    db_.run("CREATE INDEX IF NOT EXISTS by_rank ON entries(" + std::string(journal_rank_sql) + ", at)");
     db_.has_format(format);
 }
 
@@ -84,37 +93,50 @@ void JournalDb::append(std::span<const JournalEntry> entries, std::span<const Jo
     t.commit();
 }
 
-/// Freed pages are used again: the file stops growing.
+/// Freed pages are used again: the file stops growing. Each statement reads only the rows that it deletes.
 void JournalDb::trim(std::size_t added, std::optional<WallTime> now) {
-    constexpr std::string_view oldest =
-        " AND seq <> coalesce((SELECT seq FROM entries WHERE transition IS NOT NULL"
-        " ORDER BY transition DESC LIMIT 1), 0)"
-        " ORDER BY seq LIMIT ?2)";
     const auto most = static_cast<std::int64_t>(added + trimmed_besides);
-    const auto remove = [&](const std::string& which, std::int64_t bound) {
-        Statement(db_, "DELETE FROM entries WHERE seq IN (SELECT seq FROM entries WHERE " + which +
-                           std::string(oldest))
-            .bind(1, bound)
-            .bind(2, most)
-            .run();
+    const auto is_full = [&] {
+        const auto pages = db_.number("PRAGMA page_count") - db_.number("PRAGMA freelist_count");
+        return pages * db_.number("PRAGMA page_size") > bounds_.bytes;
     };
+    if (now) remove_before(ms(*now - std::chrono::duration_cast<WallTime::duration>(bounds_.age)), most);
+    for (const JournalRank rank : {JournalRank::routine, JournalRank::move})
+        if (!is_full() || remove_rank(rank, most)) return;
+    if (!is_full()) return;
+    Statement oldest(db_, "SELECT max(at) FROM"
+                          " (SELECT at FROM entries UNION ALL SELECT at FROM evidence ORDER BY at LIMIT ?1)");
+    oldest.bind(1, most).step();
+    const std::int64_t last = oldest.number(0);
+    oldest.run();
+    remove_before(last + 1, most);
+}
+
+void JournalDb::remove_before(std::int64_t time, std::int64_t most) {
+    Statement(db_, "DELETE FROM entries WHERE seq IN (SELECT seq FROM entries WHERE at < ?1 AND " +
+                       std::string(not_newest_transition) + " ORDER BY at LIMIT ?2)")
+        .bind(1, time)
+        .bind(2, most)
+        .run();
     // The newest entry about the daemon tells the next process whether this one has crashed.
-    const auto remove_evidence = [&](std::int64_t before) {
-        Statement(db_, "DELETE FROM evidence WHERE seq IN (SELECT seq FROM evidence WHERE at < ?1 AND seq <>"
-                       " (SELECT coalesce(max(seq), 0) FROM evidence WHERE what = 'daemon') LIMIT ?2)")
-            .bind(1, before)
-            .bind(2, most)
-            .run();
-    };
-    if (now) {
-        const auto limit = ms(*now - std::chrono::duration_cast<WallTime::duration>(bounds_.age));
-        remove("at < ?1", limit);
-        remove_evidence(limit);
-    }
-    const auto pages = db_.number("PRAGMA page_count") - db_.number("PRAGMA freelist_count");
-    if (pages * db_.number("PRAGMA page_size") <= bounds_.bytes) return;
-    remove("seq > ?1", 0);
-    remove_evidence(db_.number("SELECT coalesce((SELECT at FROM entries ORDER BY seq LIMIT 1), 0)"));
+    Statement(db_, "DELETE FROM evidence WHERE seq IN (SELECT seq FROM evidence WHERE at < ?1 AND seq <>"
+                   " (SELECT coalesce(max(seq), 0) FROM evidence WHERE what = 'daemon' AND service = '')"
+                   " ORDER BY at LIMIT ?2)")
+        .bind(1, time)
+        .bind(2, most)
+        .run();
+}
+
+/// Returns whether the rank had as many entries to spare.
+bool JournalDb::remove_rank(JournalRank rank, std::int64_t most) {
+    Statement(db_, "DELETE FROM entries WHERE seq IN (SELECT seq FROM (SELECT seq FROM entries WHERE " +
+                       std::string(journal_rank_sql) + " = ?1 AND " + std::string(not_newest_transition) +
+                       " ORDER BY at LIMIT ?2) WHERE seq <= (SELECT max(seq) FROM entries) - ?3)")
+        .bind(1, static_cast<std::int64_t>(rank))
+        .bind(2, most)
+        .bind(3, bounds_.bytes / bytes_per_recent_entry)
+        .run();
+    return db_.number("SELECT changes()") == most;
 }
 
 } // namespace fairway::daemon

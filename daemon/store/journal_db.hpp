@@ -12,7 +12,21 @@
 
 namespace fairway::daemon {
 
-/// What is kept of it; the oldest goes first.
+/// A full journal deletes its entries in this order, and within a rank the oldest first.
+enum class JournalRank : std::uint8_t {
+    routine, ///< single transitions, and runs of the preflight hook
+    move,    ///< the failover or failback of one service without a switch
+    lasting, ///< switches, hooks, commands, overrides, and what explains a gap in a report
+};
+/// The rank of a row of `entries`. A query finds the index `by_rank` only with exactly this expression, so
+/// another expression needs an index of another name.
+inline constexpr std::string_view journal_rank_sql =
+    "(CASE WHEN what = 'preflight' AND kind = 2 THEN 0"
+    " WHEN kind <> 0 OR what GLOB 'switch-*' OR what GLOB 'rejoin-*' OR what GLOB 'override-*'"
+    " OR what IN ('cut-off', 'cut-off-over', 'store-recovered') THEN 2"
+    " WHEN what IN ('failover', 'failback', 'primary-followed') THEN 1 ELSE 0 END)";
+
+/// What is kept of it.
 struct JournalBounds {
     Duration age = 90 * 24h;
     std::int64_t bytes = 256 << 20;
@@ -32,6 +46,8 @@ class JournalDb {
 
   private:
     void trim(std::size_t added, std::optional<WallTime> now);
+    void remove_before(std::int64_t time, std::int64_t most);
+    bool remove_rank(JournalRank rank, std::int64_t most);
     Database db_;
     JournalBounds bounds_;
 };

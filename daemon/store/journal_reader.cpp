@@ -1,7 +1,7 @@
 #include "daemon/store/journal_reader.hpp"
 
 #include "daemon/json/migrations.hpp"
-#include "daemon/store/sqlite.hpp"
+#include "daemon/store/journal_db.hpp"
 
 namespace fairway::daemon {
 
@@ -126,10 +126,16 @@ void JournalReader::scan(const JournalQuery& query, const std::function<void(Jou
 std::optional<WallTime> JournalReader::pruned_before() {
     std::optional<WallTime> oldest;
     with_database([&](Database& db) {
-        Statement s(db, "SELECT seq, at FROM entries ORDER BY seq LIMIT 2");
+        Statement first(db, "SELECT seq, at FROM entries ORDER BY seq LIMIT 2");
         // The newest transition is never deleted, however old it is.
-        for (std::int64_t expected = 1; !oldest && s.step(); ++expected)
-            if (s.number(0) != expected) oldest = wall(s.number(1));
+        for (std::int64_t expected = 1; !oldest && first.step(); ++expected)
+            if (first.number(0) != expected) oldest = wall(first.number(1));
+        // A full journal keeps entries of a higher rank from before its oldest routine entry.
+        Statement routine(db, "SELECT at, seq - (SELECT count(*) FROM entries WHERE seq <= e.seq) FROM"
+                              " (SELECT at, seq FROM entries WHERE " +
+                                  std::string(journal_rank_sql) + " = 0 ORDER BY at LIMIT 1) e");
+        if (routine.step() && routine.number(1) > 0)
+            oldest = std::max(oldest, std::optional(wall(routine.number(0))));
     });
     return oldest;
 }

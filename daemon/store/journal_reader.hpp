@@ -50,7 +50,7 @@ class JournalReader {
     /// Visits all matching entries, the oldest first and whatever `before` and `limit` are. Other queries get
     /// their turns in between. Throws as read() does.
     void scan(const JournalQuery& query, const std::function<void(JournalLine&&)>& visit);
-    /// The time of the oldest entry of the history, if older ones have been deleted. Throws as read() does.
+    /// The time from which the history is complete, if entries have been deleted. Throws as read() does.
     std::optional<WallTime> pruned_before();
     const std::filesystem::path& file() const { return file_; }
 

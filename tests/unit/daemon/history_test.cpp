@@ -6,6 +6,7 @@
 
 #include <doctest/doctest.h>
 
+#include <fstream>
 #include <thread>
 
 using namespace fairway;
@@ -191,6 +192,79 @@ TEST_CASE("the journal stops growing, and it is the oldest that goes") {
     CHECK(newest.front().text("transition") == "5000");
     CHECK(newest.size() >= 100);
     CHECK(newest.size() < 1000);
+}
+
+namespace {
+
+/// Writes entries of 1 kB, a millisecond apart.
+void fill(Book& b, Kind kind, const char* what, std::size_t count, WallTime& at) {
+    const std::string record = R"({"e":")" + std::string(1000, 'e') + "\"}";
+    std::uint64_t id = b.db.last_id();
+    std::vector<JournalEntry> entries(std::min<std::size_t>(count, 100));
+    for (std::size_t written = 0; written < count; written += entries.size()) {
+        for (JournalEntry& e : entries)
+            e = {.kind = kind,
+                 .transition = kind == Kind::transition ? ++id : 0,
+                 .at = at += 1ms,
+                 .what = what,
+                 .record = record};
+        b.db.append(entries, {}, today);
+    }
+}
+
+std::size_t bytes_read_by_this_thread() {
+    std::string key;
+    std::size_t bytes = 0;
+    std::ifstream("/proc/thread-self/io") >> key >> bytes;
+    REQUIRE(key == "rchar:");
+    return bytes;
+}
+
+} // namespace
+
+TEST_CASE("the cost of a write does not depend on the length of the history") {
+    JournalBounds bounds;
+    SUBCASE("below the limit") {}
+    SUBCASE("at the limit, behind old commands") { bounds.bytes = 24 << 20; }
+    Book b(bounds);
+    WallTime at = today;
+    fill(b, Kind::command, "drain", 10'000, at);
+    fill(b, Kind::evidence, "daemon", 1000, at);
+    fill(b, Kind::transition, "plan-changed", 15'000, at);
+    REQUIRE(std::filesystem::file_size(b.file) > 20 << 20);
+    const std::size_t before = bytes_read_by_this_thread();
+    constexpr std::size_t writes = 200;
+    for (std::size_t i = 0; i < writes; ++i) fill(b, Kind::transition, "plan-changed", 1, at);
+    CHECK((bytes_read_by_this_thread() - before) / writes < 200'000);
+}
+
+TEST_CASE("a full journal deletes single transitions first, then moves, and the rest last") {
+    Book b({.bytes = 2 << 20});
+    WallTime at = today;
+    fill(b, Kind::command, "drain", 1, at);
+    fill(b, Kind::incident, "began", 1, at);
+    fill(b, Kind::transition, "switch-done", 1, at);
+    fill(b, Kind::hook, "promote", 1, at);
+    fill(b, Kind::transition, "failback", 1, at);
+    fill(b, Kind::transition, "member-down", 1, at);
+    const auto has = [&](const char* what) { return !b.history.read({.what = what}).empty(); };
+    const auto has_lasting = [&] {
+        return std::vector{has("drain"), has("switch-done"), has("promote"),
+                           !b.history.read({.kind = Kind::incident}).empty()};
+    };
+    CHECK_FALSE(JournalReader(b.file).pruned_before());
+    fill(b, Kind::transition, "plan-changed", 5000, at);
+    CHECK_FALSE(has("member-down"));
+    CHECK(has("failback"));
+    CHECK(JournalReader(b.file).pruned_before() > today + 1s);
+    fill(b, Kind::transition, "failover", 5000, at);
+    CHECK_FALSE(has("failback"));
+    CHECK(has_lasting() == std::vector(4, true));
+    fill(b, Kind::command, "weight", 5000, at);
+    CHECK(has_lasting() == std::vector(4, false));
+    fill(b, Kind::transition, "member-up", 300, at);
+    CHECK(b.history.read({.what = "member-up", .limit = 1000}).size() == 300);
+    CHECK(std::filesystem::file_size(b.file) < 3 << 20);
 }
 
 TEST_CASE("a reader keeps no writer waiting, and a search that finds nothing ends in time") {
