@@ -3,6 +3,7 @@
 #include "config/sentence.hpp"
 #include "policies/engine/dry_run.hpp"
 #include "policies/engine/state.hpp"
+#include "policies/service/database/runner.hpp"
 #include "policies/service/database/followers.hpp"
 #include "policies/service/overrides/overrides.hpp"
 #include "policies/service/runbook/refusals.hpp"

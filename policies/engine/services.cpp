@@ -1,6 +1,7 @@
 // Which services take a turn, and when.
 #include "policies/engine/parts.hpp"
 #include "policies/service/database/followers.hpp"
+#include "policies/service/database/lock.hpp"
 #include "policies/service/database/shared_database.hpp"
 
 #include <algorithm>
