@@ -13,6 +13,9 @@ namespace fairway::daemon {
 /// The subject of the alarm `store`, and of its transitions, when the journal cannot be written.
 inline constexpr const char* journal_part = "the journal";
 
+/// JournalEntry::from of a command that another node has forwarded to this one.
+inline constexpr const char* forwarded_command = "another name server";
+
 struct JournalEntry {
     /// Reports are made of the last two, which have a table of their own (is_evidence()).
     enum class Kind : std::uint8_t { transition, command, hook, reload, incident, evidence };

@@ -277,8 +277,17 @@ template<class A> void transfer(A& a, Is<Outages> auto& outages) {
 }
 
 void transfer(auto& a, Is<TeamReports> auto& teams) {
-    a.list(teams.all, 13, [&](auto& t) {
-        a(t.has_copy, t.generation), a.fixed(t.writer), a(t.served, t.left_out);
+    a.list(teams.all, 13,
+           [&](auto& t) { a(t.has_copy, t.generation), a.fixed(t.writer), a(t.served, t.left_out); });
+}
+
+template<class A> void transfer(A& a, Is<CommandHistory> auto& commands) {
+    a.list(commands.all, 8, [&](auto& e) {
+        constexpr std::uint64_t latest = 4'000'000'000'000; // the year 2096, which no arithmetic overflows
+        auto at = static_cast<std::uint64_t>(e.at.time_since_epoch().count());
+        a(at, e.what, e.service, e.datacenter, e.who, e.from);
+        a.text(e.record, longest_record), a.text(e.result, longest_record);
+        if constexpr (A::reads) e.at = WallTime(std::chrono::milliseconds(std::min(at, latest)));
     });
 }
 

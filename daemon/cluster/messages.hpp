@@ -7,6 +7,7 @@
 
 #include "config/cluster.hpp"
 #include "config/time.hpp"
+#include "daemon/base/journal_entry.hpp"
 #include "policies/incidents/stored_incident.hpp"
 #include "policies/node_message.hpp"
 #include "policies/report/service_outage.hpp"
@@ -112,10 +113,17 @@ struct TeamReports {
     bool operator==(const TeamReports&) const = default;
 };
 
+/// Commands and reloads that operators have given to the sender, for the reports of the other nodes. The
+/// times are those of the sender's clock. After a new connection they are repeated.
+struct CommandHistory {
+    std::vector<JournalEntry> all;
+};
+
 struct NotKnown {}; ///< of a later version
 
-using PeerMessage = std::variant<NotKnown, Hello, CheckNames, Votes, Heartbeat, Goodbye, ServiceAnswers,
-                                 Order, OrderEnd, ZoneNumbers, Incidents, Outages, TeamReports>;
+using PeerMessage =
+    std::variant<NotKnown, Hello, CheckNames, Votes, Heartbeat, Goodbye, ServiceAnswers, Order, OrderEnd,
+                 ZoneNumbers, Incidents, Outages, TeamReports, CommandHistory>;
 
 /// The largest that is read: the list of a million checks.
 constexpr std::size_t most_peer_message = 16 << 20;

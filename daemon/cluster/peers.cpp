@@ -351,6 +351,19 @@ void Peers::take(NodeIndex n, Outages outages) {
     }
 }
 
+/// It follows a heartbeat, from which the receiver knows the offset of this node's clock.
+void Peers::tell_commands(NodeIndex n) {
+    if (!callbacks_.commands) return;
+    for (JournalEntry& command : callbacks_.commands().after(peers_[n].told_commands))
+        send(n, CommandHistory{{std::move(command)}});
+}
+
+void Peers::take(NodeIndex n, const CommandHistory& commands) {
+    if (!callbacks_.heard_command) return;
+    for (const JournalEntry& command : commands.all)
+        callbacks_.heard_command(cluster_.nodes[n].name, command, clock_ahead(n));
+}
+
 // ---- commands for the node that has the switch
 
 void Peers::order(NodeIndex n, Command command, Done done) {
@@ -429,7 +442,7 @@ void Peers::beat() {
         Peer& peer = peers_[n];
         if (!peer.open) continue;
         if (peer.greeted && peer.told_runbook != runs_hooks()) greet(n);
-        if (peer.greeted) send(n, mine);
+        if (peer.greeted) send(n, mine), tell_commands(n);
         if (now.mono - peer.latest >= policies::node_believed_for) {
             set_heard(n, false, "it has sent nothing for " + to_string(policies::node_believed_for));
             streams_.end(n);
@@ -579,7 +592,7 @@ bool Peers::hears(std::string_view node) const {
 void Peers::say_goodbye() {
     if (flushing_) flush(); // an operator's last command may still be gathered
     for (NodeIndex n = 0; n < peers_.size(); ++n)
-        if (peers_[n].greeted) send(n, Goodbye{});
+        if (peers_[n].greeted) tell_commands(n), send(n, Goodbye{});
 }
 
 } // namespace fairway::daemon

@@ -3,6 +3,7 @@
 // Belongs to the control thread. What a message means for a decision is the engine's affair.
 #pragma once
 
+#include "daemon/base/shared_commands.hpp"
 #include "daemon/cluster/messages.hpp"
 #include "daemon/cluster/runbook_right.hpp"
 #include "daemon/cluster/streams.hpp"
@@ -43,6 +44,9 @@ class Peers {
         std::function<void(const policies::ServiceOutage&)> heard_outage{}; ///< in the times of this clock
         std::function<TeamReports()> teams{};                               ///< as this node has them
         std::function<void()> heard_teams{};                                ///< team_reports() has changed
+        std::function<const SharedCommands&()> commands{};
+        /// A command that was given to `node`, whose clock is so far ahead.
+        std::function<void(const std::string& node, const JournalEntry&, WallTime::duration)> heard_command{};
     };
     Peers(Loop& loop, PeerStreams& streams, const Cluster& cluster, Callbacks callbacks);
 
@@ -86,6 +90,7 @@ class Peers {
         /// records without its votes.
         std::vector<policies::NodeMessage> first;
         bool has_beaten = false;
+        std::size_t told_commands = 0;
         TeamReports teams{};
     };
 
@@ -105,6 +110,8 @@ class Peers {
     WallTime::duration clock_ahead(NodeIndex n) const;
     void take(NodeIndex n, Outages outages);
     void take(NodeIndex n, TeamReports teams);
+    void take(NodeIndex n, const CommandHistory& commands);
+    void tell_commands(NodeIndex n);
     void take(NodeIndex, const NotKnown&) {}
     bool runs_hooks() const;
     void greet(NodeIndex n);

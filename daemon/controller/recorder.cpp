@@ -1,18 +1,42 @@
 #include "daemon/controller/recorder.hpp"
 
 #include "daemon/base/clock.hpp"
+#include "daemon/json/evidence.hpp"
 #include "daemon/json/incident_records.hpp"
 #include "daemon/json/serialize.hpp"
+#include "daemon/json/value.hpp"
 #include "daemon/log/incidents.hpp"
+#include "daemon/store/journal_reader.hpp"
 
+#include <algorithm>
 #include <memory>
 
 namespace fairway::daemon {
+
+Recorder::Recorder(Places places)
+    : to_(std::move(places)),
+      traffic_(to_.loop, to_.storage,
+               {to_.new_answers, [this] { return to_.reports.here(); },
+                [&log = to_.log](const std::string& error) {
+                    log.write(policies::Severity::warning, "traffic-not-stored", {{"why", error}});
+                }}) {
+    try {
+        JournalReader journal(to_.journal);
+        const auto lines = journal.read({.since = clock_now().wall - std::chrono::days(7),
+                                         .kind = JournalEntry::Kind::command,
+                                         .limit = SharedCommands::kept,
+                                         .notable = true});
+        std::for_each(lines.rbegin(), lines.rend(), [this](const JournalLine& line) { share(line.entry); });
+    } catch (const std::runtime_error&) {
+        // Storage reports a journal that fails. The other nodes then receive only new commands.
+    }
+}
 
 void Recorder::decided(const LoggedTransition& h) {
     const auto& t = h.transition;
     to_.log.write(h);
     to_.metrics.happened(h);
+    traffic_.changed();
     to_.reports.changed();
     const auto text = std::make_shared<const std::string>(to_json(h, to_.loop.now()));
     to_.alerts.happened(h.id, text);
@@ -36,6 +60,7 @@ void Recorder::published(const AnswerCause& cause) {
 
 void Recorder::incidents(std::span<const policies::IncidentTracker::Event> events,
                          const policies::Report& report) {
+    traffic_.observe(report);
     for (const auto& event : events) {
         const IncidentLine line = incident_line(event);
         if (!event.corrects) to_.log.write(line.severity, line.id, line.fields);
@@ -65,7 +90,22 @@ void Recorder::command(const Asker& asker, JournalEntry e, const policies::Comma
     e.who = asker.who;
     e.from = asker.from;
     e.result = to_json(r);
+    share(e);
     store(std::move(e));
+}
+
+/// The node that has forwarded a command shares it, with the origin of its operator.
+void Recorder::share(const JournalEntry& command) {
+    const auto has = [](const std::string& json, const char* flag) {
+        return JsonValue::parse(json).value_or(JsonValue()).flag(flag);
+    };
+    if (command.from != forwarded_command && has(command.result, "accepted") &&
+        !has(command.record, "dry_run"))
+        shared_.add(command);
+}
+
+void Recorder::peer_command(const std::string& node, const JournalEntry& command, WallTime::duration ahead) {
+    to_.storage.append(peer_command_entry(node, command, ahead));
 }
 
 void Recorder::store(JournalEntry e) {

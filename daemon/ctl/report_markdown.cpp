@@ -1,5 +1,6 @@
 #include "daemon/ctl/report_markdown.hpp"
 
+#include "config/sentence.hpp"
 #include "config/text.hpp"
 #include "config/time.hpp"
 
@@ -116,6 +117,25 @@ Cells action_cells(const JsonValue& a) {
             result};
 }
 
+Cells traffic_cells(const JsonValue& d) {
+    Cells cells{d.text("name").empty() ? "(static addresses)" : d.text("name"), d.text("answers"),
+                percent(d.number("share").value_or(0))};
+    for (const char* state : {"healthy_ms", "degraded_ms", "down_ms", "taken_out_ms", "unknown_ms"})
+        cells.push_back(d.number(state) > 0 ? brief_ms(d.number(state)) : "-");
+    return cells;
+}
+
+/// A daemon of release 0.6.0 sends no figures.
+void write_traffic(MarkdownWriter& out, const JsonValue& traffic) {
+    if (traffic.size_at("/datacenters") == 0) return;
+    out.table("Traffic and health by datacenter",
+              {"Datacenter", "Answers", "Share", "Healthy", "Degraded", "Down", "Taken out", "Unknown"},
+              traffic.at("datacenters"), traffic_cells);
+    out.block("These are the answers of this name server for all services, from " +
+              report_clock(traffic, "answers_since").substr(0, 16) + " until " +
+              report_clock(traffic, "answers_until").substr(0, 16) + ".");
+}
+
 Cells restart_cells(const JsonValue& r) {
     const std::string kind = r.text("kind");
     return {kind == "stop" ? "orderly stop" : kind, report_clock(r, "last_alive", "unknown"),
@@ -189,6 +209,7 @@ std::vector<std::string> report_markdown(const JsonValue& report) {
             "Downtime runs from the first failed probe until a working answer was published. Resolvers can "
             "keep the old answer for the TTL after that, so the RTO is an outage plus its TTL. The RPO is "
             "the replication lag at the failure, or an upper bound if the old primary has lost commits.");
+    write_traffic(out, report.at("traffic"));
     if (type == "period" || report.size_at("/incidents") > 0)
         out.table(type == "period" ? "Incidents and drills" : "Overlapping incidents",
                   {"ID", "From", "Until", "Severity", "Cause"}, report.at("incidents"), incident_cells);

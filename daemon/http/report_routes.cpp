@@ -1,10 +1,16 @@
-// The routes from which operators read past incidents and their reports.
+// The routes from which operators read past incidents, their reports, and the traffic of a period.
 #include "daemon/http/control_api.hpp"
 
 #include "config/text.hpp"
+#include "config/title.hpp"
 #include "daemon/base/clock.hpp"
 #include "daemon/report/incident_report.hpp"
+#include "daemon/report/traffic_json.hpp"
+#include "daemon/store/traffic_format.hpp"
+#include "daemon/store/traffic_reader.hpp"
 #include "policies/report/alarms.hpp"
+
+#include <algorithm>
 
 namespace fairway::daemon {
 
@@ -67,11 +73,37 @@ HttpResponse write_report(const HttpRequest& request, JournalReader& journal, co
                           .now = now,
                           .node = node,
                           .unwritten_since = unwritten_since};
+    subject.traffic = [&](WallTime since, WallTime until) {
+        return read_traffic(traffic_file_beside(journal.file()), {since, until, now});
+    };
     if (!id.empty()) subject.event = find_past_event(journal, id);
     if (!id.empty() && !subject.event)
         return error(404,
                      "the journal has no incident or drill " + id + ". To list them: fairwayctl incidents");
     return {200, incident_report_json(journal, subject)};
+}
+
+/// The figures of the status page's graphs, which anybody may read.
+HttpResponse show_traffic(const HttpRequest& request, const History& history, NewestReport& reports) {
+    const WallTime now = clock_now().wall;
+    const RequestedPeriod period = requested_period(request, now);
+    if (!period.problem.empty()) return error(400, period.problem);
+    if (request.argument("since").empty()) return error(400, "since is missing. Give an age such as 2h");
+    const std::string typed = request.argument("service");
+    const auto title = Title::parse(trimmed(typed));
+    const std::string service = typed.empty() || !title ? typed : title->to_string();
+    try {
+        const Traffic traffic =
+            read_traffic(traffic_file_beside(history.file()), {period.since, period.until, now, service});
+        if (!service.empty() && traffic.sites.empty()) {
+            const auto report = reports.latest().report;
+            if (report && std::ranges::count(report->services, service, &policies::ServiceReport::name) == 0)
+                return error(404, "there is no service " + service);
+        }
+        return {200, traffic_json(traffic)};
+    } catch (const std::runtime_error& e) {
+        return error(503, std::string("the traffic cannot be read: ") + e.what());
+    }
 }
 
 /// These routes can read the whole journal, and quote targets and hooks, so they are for operators only.
@@ -92,6 +124,8 @@ template<class Answer> Routes::Handler journal_route(History& history, Answer an
 
 void add_report_routes(Routes& routes, History& history, NewestReport& reports, const std::string& node) {
     constexpr auto queue = RouteOptions::Queue::comparisons; // so that `status` does not wait behind a report
+    routes.add("GET /v1/traffic", {.parameters = {"since", "until", "service"}},
+               [&](auto& request, auto&) { return show_traffic(request, history, reports); });
     routes.add("GET /v1/incidents", {.queue = queue, .parameters = {"since", "until", "limit"}},
                journal_route(history, list_incidents));
     routes.add("GET /v1/report", {.queue = queue, .parameters = {"id", "since", "until"}},

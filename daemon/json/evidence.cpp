@@ -92,6 +92,37 @@ policies::ServiceOutage stored_outage(const JournalEntry& entry) {
             .needs_hooks = flag("needs_hooks")};
 }
 
+JournalEntry peer_command_entry(const std::string& node, const JournalEntry& command,
+                                WallTime::duration ahead) {
+    JournalEntry entry = command;
+    entry.kind = JournalEntry::Kind::evidence;
+    entry.at = command.at - ahead;
+    entry.what = peer_command_evidence;
+    entry.from = node;
+    entry.record = parts::dump({{"what", command.what},
+                                {"at", to_string(command.at)},
+                                {"from", command.from},
+                                {"record", command.record}});
+    return entry;
+}
+
+JournalEntry stored_peer_command(const JournalEntry& entry) {
+    const parts::Json j = parse_json(entry.record);
+    JournalEntry command = entry;
+    command.what = parts::text(j, "what");
+    command.kind = command.what == "reload" ? JournalEntry::Kind::reload : JournalEntry::Kind::command;
+    command.from = parts::text(j, "from") + " on " + entry.from;
+    command.record = parts::text(j, "record");
+    return command;
+}
+
+bool is_forwarded_copy(const JournalEntry& own, const JournalEntry& peer_command) {
+    constexpr auto forwarded_within = 10s;
+    return own.from == forwarded_command && own.what == peer_command.what && own.who == peer_command.who &&
+           own.service == peer_command.service &&
+           std::chrono::abs(own.at - peer_command.at) < forwarded_within;
+}
+
 JournalEntry drill_entry(const std::string& id, const policies::DrillReport& d,
                          const std::optional<policies::DrillVerdict>& verdict, WallTime now) {
     using parts::Json;

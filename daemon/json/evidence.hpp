@@ -11,6 +11,16 @@ inline constexpr const char *outage_evidence = "outage", *drill_evidence = "dril
                             *daemon_evidence = "daemon";
 /// An outage as another node of the cluster has recorded it.
 inline constexpr const char* peer_outage_evidence = "peer-outage";
+/// A command or a reload that an operator has given to another node of the cluster.
+inline constexpr const char* peer_command_evidence = "peer-command";
+
+/// The clock of `node` is `ahead`. The record is the same however often the command is received.
+JournalEntry peer_command_entry(const std::string& node, const JournalEntry& command,
+                                WallTime::duration ahead);
+/// The command as it would stand in the history. The name of its node is `entry.from`.
+JournalEntry stored_peer_command(const JournalEntry& entry);
+/// Whether this node has carried out, as `own`, the command that an operator gave to another node.
+bool is_forwarded_copy(const JournalEntry& own, const JournalEntry& peer_command);
 
 JournalEntry outage_entry(const policies::ServiceOutage& outage, WallTime now);
 policies::ServiceOutage stored_outage(const JournalEntry& entry);

@@ -147,6 +147,7 @@ std::string Handover::hold_still() {
     };
     std::string why = ask([this]() -> std::string {
         parts_.learner.write();
+        parts_.recorder.flush();
         return parts_.controller.hold_still();
     });
     if (why.empty() && !parts_.storage.pause(store_empties)) why = "the disk is slow, and still writing";

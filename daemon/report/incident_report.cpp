@@ -4,6 +4,7 @@
 #include "daemon/json/evidence.hpp"
 #include "daemon/json/parts.hpp"
 #include "daemon/report/journal_gaps.hpp"
+#include "daemon/report/traffic_json.hpp"
 #include "policies/incidents/outages.hpp"
 #include "policies/incidents/timeline.hpp"
 
@@ -111,6 +112,7 @@ class ReportBuilder {
                     {"drill", event_ && event_->drill ? record_ : Json(nullptr)}};
         report["incidents"] = other_events();
         report["services"] = services();
+        report["traffic"] = traffic();
         report["actions"] = actions_;
         report["restarts"] = restarts();
         report["crashes"] = crashes_;
@@ -257,8 +259,43 @@ class ReportBuilder {
     void read_history() {
         const WallTime since = event_ && !is_drill() ? first_ - report_margin : since_;
         const WallTime until = is_drill() ? end_of_drill_history() : event_ ? until_ + report_margin : until_;
-        journal_.scan({.since = since, .until = until},
-                      [&](JournalLine&& line) { add_entry(std::move(line.entry)); });
+        const std::vector<JournalEntry> elsewhere = peer_commands(since, until);
+        auto next = elsewhere.begin();
+        const auto add_until = [&](WallTime time) {
+            for (; next != elsewhere.end() && next->at <= time; ++next) add_entry(*next);
+        };
+        journal_.scan({.since = since, .until = until}, [&](JournalLine&& line) {
+            const auto is_copy = [&](const JournalEntry& e) { return is_forwarded_copy(line.entry, e); };
+            if (line.entry.from == forwarded_command && std::ranges::any_of(elsewhere, is_copy)) return;
+            add_until(line.entry.at);
+            add_entry(std::move(line.entry));
+        });
+        add_until(WallTime::max());
+    }
+
+    /// The oldest first.
+    std::vector<JournalEntry> peer_commands(WallTime since, WallTime until) {
+        std::vector<JournalEntry> all;
+        journal_.scan({.since = since,
+                       .until = until,
+                       .kind = JournalEntry::Kind::evidence,
+                       .what = peer_command_evidence},
+                      [&](const JournalLine& line) {
+                          if (all.size() < max_listed) all.push_back(stored_peer_command(line.entry));
+                          else ++omitted_actions_;
+                      });
+        std::ranges::stable_sort(all, {}, &JournalEntry::at);
+        return all;
+    }
+
+    Json traffic() {
+        try {
+            return subject_.traffic ? parse_json(traffic_json(subject_.traffic(first_, until_)))
+                                    : Json(nullptr);
+        } catch (const std::runtime_error& e) {
+            notes_.push_back(std::string("The traffic of this period cannot be read: ") + e.what());
+            return nullptr;
+        }
     }
 
     Json services() const {

@@ -4,6 +4,7 @@
 // thread may call these functions, which throw as JournalReader does.
 #pragma once
 
+#include "daemon/base/traffic.hpp"
 #include "daemon/report/past_events.hpp"
 
 namespace fairway::daemon {
@@ -14,6 +15,7 @@ struct ReportSubject {
     WallTime now{};
     std::string node;
     std::optional<WallTime> unwritten_since{}; ///< set while the journal cannot be written
+    std::function<Traffic(WallTime since, WallTime until)> traffic{}; ///< It may throw std::runtime_error.
 };
 
 std::string incident_list_json(const PastEvents& found, WallTime now);

@@ -57,6 +57,8 @@ void AnswerCounts::adopt(const Model& model, const Sums& sums) {
             return dc.empty() || model.endpoint_in(model.services[*index], dc);
         };
         if (index && std::ranges::all_of(datacenters, has)) return false;
+        Counter last = entry.second;
+        collect(entry.first, last, sums);
         const std::uint32_t number = entry.second.number;
         services_[number] = nullptr;
         released_.push_back({number, number < sums.size() ? sums[number] : 0});
@@ -137,6 +139,20 @@ AnswerCounts::Totals AnswerCounts::totals(const Sums& sums) const {
     for (const auto& [key, counter] : counters_)
         for (const std::string& datacenter : key.second) all[{key.first, datacenter}] += counter.in(sums);
     return all;
+}
+
+/// The datacenters of an answer take turns, so the parts are whole numbers and no answer is lost to rounding.
+void AnswerCounts::collect(const Key& key, Counter& counter, const Sums& sums) {
+    const std::uint64_t total = std::max(counter.taken, counter.in(sums));
+    const std::uint64_t before = std::exchange(counter.taken, total), n = key.second.size();
+    for (std::size_t i = 0; i < n; ++i)
+        if (const std::uint64_t part = (total + i) / n - (before + i) / n; part > 0)
+            collected_.push_back({{key.first, key.second[i]}, part});
+}
+
+NewAnswers AnswerCounts::take_new(const Sums& sums) {
+    for (auto& [key, counter] : counters_) collect(key, counter, sums);
+    return std::exchange(collected_, {});
 }
 
 std::size_t AnswerCounts::size() const {

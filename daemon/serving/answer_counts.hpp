@@ -5,6 +5,7 @@
 // belong to the control thread, except for size() and totals().
 #pragma once
 
+#include "daemon/base/traffic.hpp"
 #include "policies/answer_plan.hpp"
 #include "policies/report/report.hpp"
 
@@ -36,6 +37,9 @@ class AnswerCounts {
     /// Fills in the recent answers of the endpoints. The report is of the model that was adopted last.
     void observe(policies::Report& report, const Sums& sums) const;
 
+    /// The answers since the previous call. One with several datacenters is split evenly among them.
+    NewAnswers take_new(const Sums& sums);
+
     std::size_t size() const; ///< how many sums the other methods need
     Totals totals(const Sums& sums) const;
 
@@ -44,12 +48,14 @@ class AnswerCounts {
     using Key = std::pair<std::string, std::vector<std::string>>;
     struct Counter {
         std::uint32_t number = 0;
-        std::uint64_t base = 0; ///< what an earlier owner has counted
+        std::uint64_t base = 0;  ///< what an earlier owner has counted
+        std::uint64_t taken = 0; ///< by take_new()
         std::uint64_t in(const Sums& sums) const;
     };
     using Sample = std::pair<Instant, Sums>;
 
     std::uint32_t counter_of(const Key& key);
+    void collect(const Key& key, Counter& counter, const Sums& sums);
     AnswerCounters counters_of(const Choice& choice, const Model& model, ServiceIndex service);
 
     mutable std::mutex mutex_;
@@ -60,6 +66,7 @@ class AnswerCounts {
     std::vector<const std::string*> services_;            ///< by counter; they point into `counters_`
     std::string endpoints_;                               ///< those of the model that was adopted last
     std::deque<Sample> samples_;                          ///< oldest first
+    NewAnswers collected_; ///< for take_new(); it also has the last answers of released counters
 };
 
 } // namespace fairway::daemon

@@ -37,8 +37,9 @@ class DnsFront {
 
     const dns::SnapshotPtr& snapshot() const { return snapshot_; } ///< what is answered now
 
-    DnsCounts counts() const;             ///< any thread
-    AnswerCounts::Totals answers() const; ///< any thread
+    DnsCounts counts() const;                                      ///< any thread
+    AnswerCounts::Totals answers() const;                          ///< any thread
+    NewAnswers new_answers() { return answers_.take_new(sums()); } ///< since the previous call
     /// Adds what the workers have counted to a report of the engine whose plans are published.
     void observe(policies::Report& report) const;
     policies::ClientSamples recent_clients(Instant now); ///< for previews

@@ -21,6 +21,7 @@ CREATE TABLE IF NOT EXISTS evidence(seq INTEGER PRIMARY KEY AUTOINCREMENT, kind 
   who TEXT NOT NULL, origin TEXT NOT NULL, record TEXT NOT NULL, result TEXT NOT NULL, answered INTEGER);
 CREATE INDEX IF NOT EXISTS evidence_by_time ON evidence(at);
 CREATE INDEX IF NOT EXISTS evidence_by_subject ON evidence(what, service);
+CREATE UNIQUE INDEX IF NOT EXISTS peer_commands ON evidence(origin, record) WHERE what = 'peer-command';
 )";
 
 /// How many more go than came: what is far above its bounds shrinks, and a write of state waits for a moment.
@@ -67,12 +68,12 @@ std::uint64_t JournalDb::last_id(Database& db) {
 void JournalDb::append(std::span<const JournalEntry> entries, std::span<const JournalAnswer> answers,
                        std::optional<WallTime> now) {
     Transaction t(db_);
-    const auto insert = [](const std::string& table) {
-        return "INSERT OR REPLACE INTO " + table +
+    const auto insert = [](const std::string& how) {
+        return "INSERT OR " + how +
                "(kind,transition,at,what,service,datacenter,who,origin,record,result)"
                " VALUES(?,nullif(?,0),?,?,?,?,?,?,?,?)";
     };
-    Statement history(db_, insert("entries")), evidence(db_, insert("evidence"));
+    Statement history(db_, insert("REPLACE INTO entries")), evidence(db_, insert("IGNORE INTO evidence"));
     for (const auto& e : entries)
         (is_evidence(e.kind) ? evidence : history)
             .bind(1, static_cast<std::int64_t>(e.kind))

@@ -9,6 +9,9 @@ namespace {
 
 WallTime wall(std::int64_t ms) { return WallTime(std::chrono::milliseconds(ms)); }
 
+constexpr std::string_view all_columns =
+    "SELECT seq,kind,transition,at,what,service,datacenter,who,origin,record,result,answered FROM ";
+
 std::string table_of(const JournalQuery& q) {
     return q.kind && is_evidence(*q.kind) ? "evidence" : "entries";
 }
@@ -17,10 +20,13 @@ std::string table_of(const JournalQuery& q) {
 /// the database finds its index.
 /// `after` asks for the entries behind that number, the oldest first.
 std::string select(const JournalQuery& q, std::optional<std::int64_t> after = {}) {
-    std::string sql =
-        "SELECT seq,kind,transition,at,what,service,datacenter,who,origin,record,result,answered FROM " +
-        table_of(q) + (after ? " NOT INDEXED WHERE seq > " + std::to_string(*after) + " AND" : " WHERE") +
-        " seq < ?1";
+    std::string sql = std::string(all_columns) + table_of(q) +
+                      (after ? " NOT INDEXED WHERE seq > " + std::to_string(*after) + " AND" : " WHERE") +
+                      " seq < ?1";
+    if (q.notable)
+        sql += after ? " AND " + std::string(journal_rank_sql) + " > 0"
+                     : " AND seq IN (SELECT seq FROM entries WHERE " + std::string(journal_rank_sql) +
+                           " IN (1, 2) AND at >= coalesce(?2, 0))";
     if (q.since) sql += " AND at >= ?2";
     if (q.until) sql += " AND at < ?3";
     if (!q.service.empty()) sql += " AND service IN (?4, ?4 || ' A', ?4 || ' AAAA')"; // and its halves
@@ -99,7 +105,6 @@ std::vector<JournalLine> JournalReader::read(const JournalQuery& query) {
 
 void JournalReader::scan(const JournalQuery& query, const std::function<void(JournalLine&&)>& visit) {
     JournalQuery page = query;
-    page.limit = 256; // the entry of an incident with 500 services has 45 KB
     std::int64_t after = 0;
     with_database([&](Database& db) {
         Statement range(db,
@@ -110,6 +115,52 @@ void JournalReader::scan(const JournalQuery& query, const std::function<void(Jou
         after = range.number(0) - 1;
         page.before = range.number(1) + 1;
     });
+    visit_pages(page, after, visit);
+}
+
+void JournalReader::follow(const JournalQuery& query, std::int64_t& after,
+                           const std::function<void(JournalLine&&)>& visit) {
+    JournalQuery page{.kind = query.kind, .what = query.what, .notable = query.notable};
+    std::int64_t newest = 0;
+    with_database([&](Database& db) { newest = db.number("SELECT max(seq) FROM " + table_of(query)); });
+    // Each range is read within the time limit of one query, even if nothing in it matches.
+    constexpr std::int64_t range = 20'000;
+    while (after < newest) {
+        with_database([&](Database& db) {
+            Statement next(db, "SELECT min(seq) FROM " + table_of(query) + " WHERE seq > ?1");
+            next.bind(1, after).step();
+            page.before = std::min(std::max(next.number(0), after + 1) + range, newest + 1);
+        });
+        visit_pages(page, after, visit);
+        after = page.before - 1;
+    }
+}
+
+std::vector<JournalLine> JournalReader::oldest(const JournalQuery& query) {
+    std::vector<JournalLine> lines;
+    with_database([&](Database& db) {
+        Statement s(db,
+                    std::string(all_columns) + "entries INDEXED BY by_time WHERE at >= ?2 AND at < ?3" +
+                        (query.service.empty() ? "" : " AND service IN ('', ?4, ?4 || ' A', ?4 || ' AAAA')") +
+                        " ORDER BY at, seq LIMIT ?8");
+        bind(s, query);
+        while (s.step()) lines.push_back(line(s));
+    });
+    return lines;
+}
+
+std::optional<WallTime> JournalReader::begins() {
+    std::int64_t at = 0;
+    with_database([&](Database& db) {
+        at = db.number("SELECT min(at) FROM (SELECT min(at) AS at FROM entries"
+                       " UNION ALL SELECT min(at) FROM evidence)");
+    });
+    return at == 0 ? std::nullopt : std::optional(wall(at));
+}
+
+void JournalReader::visit_pages(JournalQuery page, std::int64_t& after,
+                                const std::function<void(JournalLine&&)>& visit) {
+    page.limit = 256; // the entry of an incident with 500 services has 45 KB
     for (bool more = true; more;) {
         std::vector<JournalLine> lines;
         with_database([&](Database& db) {
@@ -118,7 +169,7 @@ void JournalReader::scan(const JournalQuery& query, const std::function<void(Jou
             while (s.step()) lines.push_back(line(s));
         });
         more = std::ssize(lines) == page.limit;
-        if (more) after = lines.back().number;
+        if (!lines.empty()) after = lines.back().number;
         for (JournalLine& l : lines) visit(std::move(l));
     }
 }

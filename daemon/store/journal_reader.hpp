@@ -25,6 +25,7 @@ struct JournalQuery {
     std::int64_t before = 0;                ///< only older than the entry of this number; 0: from the newest
     std::int64_t limit = 100;
     bool newest_per_service = false; ///< only the newest entry of `what` for each service
+    bool notable = false;            ///< not routine entries (JournalRank), which are then not even read
 };
 
 struct JournalLine {
@@ -50,11 +51,21 @@ class JournalReader {
     /// Visits all matching entries, the oldest first and whatever `before` and `limit` are. Other queries get
     /// their turns in between. Throws as read() does.
     void scan(const JournalQuery& query, const std::function<void(JournalLine&&)>& visit);
+    /// Visits the entries behind the number `after`, the oldest first, and advances it. For a reader that
+    /// follows the journal. Only `kind`, `what` and `notable` of the query count. Throws as read() does.
+    void follow(const JournalQuery& query, std::int64_t& after,
+                const std::function<void(JournalLine&&)>& visit);
+    /// The first `limit` entries of the history from `since` until `until`. With `service`, those of other
+    /// services are left out.
+    std::vector<JournalLine> oldest(const JournalQuery& query);
+    /// The time of the oldest entry that the journal still has.
+    std::optional<WallTime> begins();
     /// The time from which the history is complete, if entries have been deleted. Throws as read() does.
     std::optional<WallTime> pruned_before();
     const std::filesystem::path& file() const { return file_; }
 
   private:
+    void visit_pages(JournalQuery page, std::int64_t& after, const std::function<void(JournalLine&&)>& visit);
     void with_database(const std::function<void(Database&)>& use);
 
     std::filesystem::path file_;

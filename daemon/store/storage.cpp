@@ -235,6 +235,31 @@ void Storage::answered(JournalAnswer answer) {
     schedule();
 }
 
+void Storage::record(TrafficSample sample, Done done) {
+    constexpr unsigned most_samples = 16;
+    const bool has_room = waiting_samples_ < most_samples;
+    if (std::exchange(dropped_sample_, !has_room)) sample.after_gap = true;
+    if (!has_room) return;
+    ++waiting_samples_;
+    queue_.post([this, sample = std::move(sample), done = std::move(done)] {
+        std::string error;
+        try {
+            if (!traffic_) traffic_ = std::make_unique<TrafficDb>(traffic_file_beside(opened_.journal_file));
+            traffic_->add(sample, proved_time());
+        } catch (const std::exception& e) {
+            traffic_.reset();
+            error = e.what();
+        }
+        --waiting_samples_;
+        post_([done, error] { done(error); });
+    });
+}
+
+std::optional<WallTime> Storage::proved_time() const {
+    const bool is_proved = std::chrono::steady_clock::now() - begun_ >= clock_is_set_within;
+    return is_proved ? std::optional(clock_()) : std::nullopt;
+}
+
 void Storage::schedule() {
     if (!std::exchange(scheduled_, true)) queue_.post([this] { turn(); });
 }
@@ -296,8 +321,7 @@ void Storage::journal_all(std::vector<JournalEntry> fresh, const std::vector<Jou
     try {
         if (!opened_.journal)
             opened_.journal = std::make_unique<JournalDb>(opened_.journal_file, opened_.bounds);
-        const bool clock_proved = std::chrono::steady_clock::now() - begun_ >= clock_is_set_within;
-        opened_.journal->append(entries, answers, clock_proved ? std::optional(clock_()) : std::nullopt);
+        opened_.journal->append(entries, answers, proved_time());
         if (entries.empty()) return; // moments of answers to lost lines write nothing, and prove nothing
         tell_journal(lost ? counted(lost, "line") + " lost: the queue had no room" : "");
     } catch (const std::exception& e) {

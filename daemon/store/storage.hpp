@@ -1,4 +1,4 @@
-// Storage: the thread that owns state.db and journal.db, and replaces other files of the state directory.
+// Storage: the thread that owns state.db, journal.db and traffic.db, and replaces other files of the state directory.
 //
 // Control hands it writes and lines and goes on; every write is answered in the control loop. State comes
 // before the journal, and whatever waits goes into one transaction. A full queue or a failing disk is an
@@ -9,7 +9,9 @@
 #include "daemon/base/work_queue.hpp"
 #include "daemon/store/journal_db.hpp"
 #include "daemon/store/state_db.hpp"
+#include "daemon/store/traffic_db.hpp"
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <mutex>
@@ -65,6 +67,8 @@ class Storage : public StateStore {
     void replace(std::string path, std::function<std::string()> text, Done done);
     void append(JournalEntry entry);
     void answered(JournalAnswer answer);
+    /// A sample that cannot be stored is dropped, and its time counts as not observed. Control thread.
+    void record(TrafficSample sample, Done done);
 
     /// Writes what waits, then nothing more: another process is about to. False: that takes longer than
     /// `patience`, and it writes on. Any thread but control, as resume().
@@ -87,6 +91,7 @@ class Storage : public StateStore {
     void journal_all(std::vector<JournalEntry> fresh, const std::vector<JournalAnswer>& answers,
                      std::size_t lost);
     void tell_journal(const std::string& error);
+    std::optional<WallTime> proved_time() const;
 
     const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
     OpenedState opened_;
@@ -95,6 +100,9 @@ class Storage : public StateStore {
     std::function<void(std::string)> journal_state_;
     std::string journal_error_;           ///< storage thread's
     std::vector<JournalEntry> unwritten_; ///< storage thread's: the next turn retries them
+    std::unique_ptr<TrafficDb> traffic_;  ///< storage thread's: opened by the next sample
+    std::atomic<unsigned> waiting_samples_ = 0;
+    bool dropped_sample_ = false; ///< control thread's
 
     std::mutex mutex_;
     std::vector<Pending> writes_;

@@ -84,7 +84,7 @@ units = {
       'daemon/key_steps_test.cpp', 'daemon/loader_test.cpp', 'daemon/lost_share_test.cpp', 'daemon/metrics_test.cpp',
       'daemon/page_test.cpp', 'daemon/publisher_test.cpp', 'daemon/response_queue_test.cpp', 'daemon/secondaries_test.cpp', 'daemon/served_test.cpp',
       'daemon/storage_test.cpp', 'daemon/strangers_test.cpp', 'daemon/tokens_test.cpp', 'daemon/upgrade_test.cpp',
-      'daemon/words_test.cpp', 'daemon/work_queue_test.cpp', 'daemon/json_text_test.cpp'),
+      'daemon/traffic_test.cpp', 'daemon/words_test.cpp', 'daemon/work_queue_test.cpp', 'daemon/json_text_test.cpp'),
     'dependencies': [builders_dep, daemon_dep, ctl_dep, probe_rig_dep],
     'cpp_args': ['-DFAIRWAYD="' + fairwayd.full_path() + '"', '-DFAIRWAYCTL="' + fairwayctl.full_path() + '"'],
     'depends': [fairwayd, fairwayctl],

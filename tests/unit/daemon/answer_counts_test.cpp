@@ -45,3 +45,23 @@ TEST_CASE("a datacenter keeps its counter through reloads, also at another posit
     std::swap(service.endpoints[0], service.endpoints[1]);
     CHECK(counters_after_reload(1) == east);
 }
+
+TEST_CASE("an answer with two datacenters is split between them, and a reload loses none") {
+    namespace make = policies::test;
+    Model model = make::world(2);
+    const Service& service = make::serve(model, "www", Weighted{});
+    fairway::daemon::AnswerCounts counts;
+    counts.adopt(model, {});
+    AnswerPlan plan{.choices = {{0, {service.endpoints[0].addresses[0], service.endpoints[1].addresses[0]}}}};
+    counts.mark(plan, model, 0);
+    fairway::daemon::AnswerCounts::Sums sums(counts.size());
+    std::map<std::string, std::uint64_t> taken;
+    const auto take = [&] {
+        for (const auto& [key, count] : counts.take_new(sums)) taken[key.datacenter] += count;
+    };
+    for (int answer = 0; answer < 7; ++answer) ++sums[plan.choices[0].counters[0]], take();
+    sums[plan.choices[0].counters[0]] += 3;
+    counts.adopt(make::world(2), sums);
+    take();
+    CHECK(taken == std::map<std::string, std::uint64_t>{{make::site_name(0), 5}, {make::site_name(1), 5}});
+}
