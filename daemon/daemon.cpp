@@ -133,12 +133,20 @@ struct Daemon::State {
           controller(loop, prober, storage, right, outlets(), loaded.model, restored, open_incidents),
           neighbours(
               loop, http_client, loaded.model->cluster, &given.sockets,
-              {controller, right,
+              {controller,
+               right,
                [this](const std::string& id, const OperatorMessage& text) { alarms.cluster(id, text); },
-               full_version, [this](const Command& c) { return operators.ordered(c); },
+               full_version,
+               [this](const Command& c) { return operators.ordered(c); },
                [this] { return zones.numbers(); },
                [this](const std::string& node, const ZoneNumbers& told) { zones.received(node, told); },
-               [this](const ServiceOutage& outage) { evidence.heard(outage); }}),
+               [this](const ServiceOutage& outage) { evidence.heard(outage); },
+               {},
+               {},
+               [this]() -> const SharedCommands& { return recorder.shared_commands(); },
+               [this](const std::string& node, const JournalEntry& command, WallTime::duration ahead) {
+                   recorder.peer_command(node, command, ahead);
+               }}),
           zones({loop, log, controller, reports, front, neighbours, loader,
                  [this] { return handover.done(); },
                  [this](const ObjectSource& source) { return kubernetes.is_readable(source); }},
@@ -191,7 +199,8 @@ struct Daemon::State {
     Controller controller;
     NewestReport reports{control_thread, [this] { return report(); }, clock_now};
     Alerts alerts{http_client, reports, log};
-    Recorder recorder{{loop, log, metrics, reports, alerts, listeners, storage}};
+    Recorder recorder{{loop, log, metrics, reports, alerts, listeners, storage,
+                       [this] { return front.new_answers(); }, history.file()}};
     EvidenceLog evidence{{loop, log, storage, controller.engine(),
                           [this](const ServiceOutage& o) { neighbours.tell_outage(o); }},
                          history.file(),

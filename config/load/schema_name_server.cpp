@@ -263,7 +263,7 @@ constexpr Key name_server_keys[] = {
     Key{"state.journal.keep", duration, "90d", "The retention time of journal entries."}.within(
         3600, 10 * 365 * 86400.0),
     Key{"state.journal.megabytes", count, "256",
-        "The maximum size of the journal in MiB. Above it, the oldest entries are deleted."}
+        "The maximum size of the journal in MiB. Above it, single transitions are deleted first."}
         .within(1, 1e6),
 
     {"probes", mapping, "", "The threads that run health checks."},

@@ -22,7 +22,7 @@ paths:
   /:
     get: {tags: [page], summary: The status page, parameters: [{name: find, in: query, schema: {type: string}}, {name: page, in: query, schema: {type: integer}}], responses: {"200": {$ref: "#/components/responses/Page"}}}
   /timeline:
-    get: {tags: [page], summary: "The history, as HTML", parameters: [{name: before, in: query, schema: {type: integer}}], responses: {"200": {$ref: "#/components/responses/Page"}}}
+    get: {tags: [page], summary: "The history, as HTML", parameters: [{name: service, in: query, schema: {type: string}}, {name: datacenter, in: query, schema: {type: string}}, {name: kind, in: query, schema: {type: string}, description: "incident, switch, command or transition"}, {name: until, in: query, schema: {type: string}}, {name: before, in: query, schema: {type: integer}}], responses: {"200": {$ref: "#/components/responses/Page"}}}
   /docs/alarms.md:
     get: {tags: [page], summary: "The alarm reference, as HTML", responses: {"200": {$ref: "#/components/responses/Page"}}}
   /service/{name}:
@@ -124,6 +124,19 @@ paths:
         "403": {$ref: "#/components/responses/Error"}
         "404": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Error"}
+  /v1/traffic:
+    get:
+      tags: [read]
+      summary: "The answers and the health of each datacenter in a period"
+      parameters:
+        - {name: since, in: query, required: true, schema: {type: string}, description: a time or an age, example: 2h}
+        - {name: until, in: query, schema: {type: string}}
+        - {name: service, in: query, schema: {type: string}, description: "without it, all services together"}
+      responses:
+        "200": {description: the figures, content: {application/json: {schema: {$ref: "#/components/schemas/Traffic"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
   /v1/events:
     get:
       tags: [read]
@@ -131,7 +144,7 @@ paths:
       description: |
         Events are `transition` (as in `record` of the history, with its id), `command`, `hook` and `reload` (as entries of the history).
         An idle stream gets a comment every 15 s. By default there are at most 16 streams, 6 for each address, and 16 on the control
-        socket. A slow reader is disconnected. A client that reconnects with Last-Event-ID resumes there, if at most 1,024 events have passed.
+        socket. A reader that is 32 MiB behind is disconnected. A client that reconnects with Last-Event-ID resumes there, if at most 1,024 events have passed.
       parameters: [{name: Last-Event-ID, in: header, schema: {type: string}}]
       responses: {"200": {description: a stream, content: {text/event-stream: {}}}, "503": {$ref: "#/components/responses/Error"}}
   /v1/latency:
@@ -1011,6 +1024,7 @@ components:
                   to: {type: string}
                   planned: {type: boolean}
                   needs_hooks: {type: boolean}
+        traffic: {$ref: "#/components/schemas/Traffic"}
         actions:
           type: array
           items:
@@ -1050,6 +1064,30 @@ components:
               count: {type: integer, description: the number of history entries that it summarizes}
               text: {type: string}
         notes: {type: array, items: {type: string}, description: what the report lacks}
+    Traffic:
+      type: object
+      nullable: true
+      description: as this name server has observed it; null in a report if it cannot be read
+      required: [since, until, answers_since, answers_until, answers, datacenters]
+      properties:
+        since: {type: string}
+        until: {type: string, description: "at the latest the time of the last sample, which is up to 15 s old"}
+        answers_since: {type: string, description: "answers are counted in whole steps, of which the first begins here"}
+        answers_until: {type: string, description: the end of the last step}
+        answers: {type: integer}
+        datacenters:
+          type: array
+          items:
+            type: object
+            properties:
+              name: {type: string, description: "empty: the static addresses of on_all_down"}
+              answers: {type: integer, description: an answer with several datacenters is split among them}
+              share: {type: number}
+              healthy_ms: {type: integer}
+              degraded_ms: {type: integer}
+              down_ms: {type: integer}
+              taken_out_ms: {type: integer}
+              unknown_ms: {type: integer}
     History:
       type: object
       required: [entries, next]
@@ -1068,6 +1106,7 @@ components:
         datacenter: {type: string}
         operator: {type: string}
         from: {type: string, description: "control socket, an address, SIGHUP"}
+        team: {type: string, description: the team that owns the service now; absent if none does}
         transition: {type: integer}
         answered: {type: string, nullable: true, description: when the resulting answer was published}
         drill: {type: boolean, description: caused by a drill or its recovery}
