@@ -94,8 +94,10 @@ void Recorder::command(const Asker& asker, JournalEntry e, const policies::Comma
     store(std::move(e));
 }
 
-/// The node that has forwarded a command shares it, with the origin of its operator.
+/// The node that has forwarded a command shares it, with the origin of its operator. Each node records the
+/// writes of teams itself.
 void Recorder::share(const JournalEntry& command) {
+    if (command.what == "names" || command.what == "addresses" || command.what == "acme") return;
     const auto has = [](const std::string& json, const char* flag) {
         return JsonValue::parse(json).value_or(JsonValue()).flag(flag);
     };
