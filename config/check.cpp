@@ -343,9 +343,10 @@ std::string key_of(const ProbeSpec& probe) {
     // target_text() writes `target` and `port`, which is the check's port where it has one.
     const auto& [check, target, port, host, sni, datacenter, stateful, followed, detection, borrowed] = probe;
     const auto& [name, kind, check_port, timing, requirements, watch, source, proxy, all_addresses,
-                 proxy_protocol, any_role, max_failure_rate, withholds_password] = *check;
+                 proxy_protocol, any_role, max_failure_rate, withholds_password, team] = *check;
     // `any_role` changes no probe, and identity() writes `withholds_password`.
     KeyText key;
+    if (!team.empty()) key.add("team", team); // first: what is known of an address is found by the prefix
     key.add("target", probe.target_text());
     key.add("host", host);
     key.add("sni", sni);
@@ -492,6 +493,7 @@ std::uint64_t ProbeSpec::shared_name() const {
     text += beyond([](KeyText& key, const Requirements& r) { add_requirements(key, r); }, check->requirements,
                    Requirements{});
     if (check->proxy_protocol) text += " proxy_protocol";
+    if (!check->team.empty()) text = "team " + check->team + ' ' + text;
     if (is_told_datacenter(check->kind)) text += ' ' + datacenter;
     if (std::holds_alternative<PushCheck>(check->kind)) text += ' ' + check->name;
     if (stateful && depends_on_tier(check->kind)) text += " stateful";

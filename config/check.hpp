@@ -66,6 +66,9 @@ struct Check {
     std::optional<double> max_failure_rate{}; ///< 0 to 1; unset: the default (L2a)
     /// The password would be readable, and the file has not chosen that: the probes do not log in.
     bool withholds_password = false;
+    /// The team that has written it through the API. Its probes are shared with no other owner, and are no
+    /// evidence about a datacenter or about this node's network.
+    std::string team{};
     bool operator==(const Check&) const = default;
 };
 using CheckPtr = std::shared_ptr<const Check>;

@@ -94,4 +94,14 @@ std::size_t MinHealthy::of(std::size_t addresses) const {
 
 std::string AlertTarget::host() const { return Url::parse(url).value_or(Url{}).authority(); }
 
+const Team* Model::find_team(std::string_view name) const {
+    const auto found = std::ranges::find(teams, name, &Team::name);
+    return found == teams.end() ? nullptr : &*found;
+}
+
+const Team* Model::team_of(const Name& name) const {
+    const auto found = std::ranges::find_if(teams, [&](const Team& team) { return team.owns(name); });
+    return found == teams.end() ? nullptr : &*found;
+}
+
 } // namespace fairway

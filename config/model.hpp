@@ -14,6 +14,7 @@
 #include "config/name.hpp"
 #include "config/policy.hpp"
 #include "config/record.hpp"
+#include "config/team.hpp"
 #include "config/time.hpp"
 #include "config/title.hpp"
 #include "config/transfer.hpp"
@@ -153,6 +154,8 @@ struct Zone {
     bool explicit_expire = false; ///< the SOA expire comes from `soa.expire` or from a SOA record
     /// The zone that `_acme-challenge` of each service is a CNAME into. These CNAMEs end `records`.
     std::optional<Name> acme_zone{};
+    std::size_t team_records = 0; ///< how many records of teams follow all others
+    std::string awaited_team{};   ///< This node lacks its names, so it must not offer the zone to secondaries.
 };
 
 struct Datacenter {
@@ -389,6 +392,9 @@ struct Model {
     std::vector<KubernetesCluster> kubernetes; ///< sorted by name
     std::vector<UnheardSource> unheard;        ///< set by the daemon's loader
     std::vector<UnheardSource> object_sources; ///< likewise: all of them, heard or not
+    std::vector<Team> teams;
+    /// Names of teams that may exist although this model lacks them. They get SERVFAIL instead of NXDOMAIN.
+    std::vector<UnheardSource> unknown_names;
     CopyOnWrite<Clients> clients; ///< a city database has millions of networks
     LearnedSettings learned;
     std::vector<CheckPtr> checks;
@@ -406,6 +412,8 @@ struct Model {
     /// How a service, or both its halves, are written; nullopt if there is none that is meant.
     std::optional<std::string> known_title(std::string_view said) const;
     std::optional<DatacenterIndex> find_datacenter(std::string_view name) const;
+    const Team* find_team(std::string_view name) const; ///< null: there is none
+    const Team* team_of(const Name& name) const;        ///< null: no team owns it
     const Datacenter& datacenter_of(const Service& s, EndpointIndex e) const {
         return datacenters[s.endpoints[e].datacenter];
     }

@@ -55,6 +55,7 @@ struct Binding {
     std::map<std::string, std::string> checks_by_place; ///< names of those written inside an expression
     /// Services as they would be if every cluster joined. Zones and clients are prepared for them.
     std::vector<Service> patterns;
+    std::vector<Policy> team_policies;  ///< that teams can choose; clients are prepared for them, too
     std::vector<ServiceNotes> services; ///< as in model.services
     std::vector<ZoneNotes> zones;       ///< as in model.zones
     Place node_name, node_datacenter, node_role, cluster_section;

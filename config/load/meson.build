@@ -7,9 +7,11 @@ config_load_lib = static_library('config_load',
   'clients/whom.cpp', 'writing.cpp', 'zones/zones.cpp', 'secret_file.cpp', 'text_file.cpp', 'user.cpp', 'cluster.cpp', 'zones/key_file.cpp', 'zones/transfer.cpp',
   'kubernetes/kubeconfig.cpp', 'kubernetes/kubernetes.cpp', 'kubernetes/heard.cpp', 'kubernetes/joined.cpp', 'kubernetes/joined_services.cpp', 'answer_limits.cpp', 'check_conflicts.cpp', 'check_keys.cpp',
   'zones/acme.cpp', 'zones/key_records.cpp', 'zones/wildcards.cpp',
+  'teams/allowed_keys.cpp', 'teams/binder.cpp', 'teams/endpoints.cpp', 'teams/json_tree.cpp', 'teams/overlay.cpp', 'teams/records.cpp',
+  'teams/section.cpp',
   'source.cpp', 'clients/visit_log.cpp', 'clients/measured_networks.cpp', 'probe_demand.cpp', 'certificate_names.cpp',
   cpp_pch: '../pch/model.hpp',
   dependencies: [config_dep, dependency('yaml-cpp', include_type: 'system'), dependency('ldns', include_type: 'system'), dependency('libidn2', include_type: 'system'), dependency('openssl', include_type: 'system'),
     dependency('libmaxminddb', include_type: 'system'), dependency('libpcre2-8', include_type: 'system'),
-    cpp.find_library('cctz', has_headers: 'cctz/time_zone.h')])
+    dependency('nlohmann_json', include_type: 'system'), cpp.find_library('cctz', has_headers: 'cctz/time_zone.h')])
 config_load_dep = declare_dependency(link_with: [config_load_lib, schema_lib], dependencies: config_dep)

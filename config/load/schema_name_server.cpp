@@ -249,7 +249,7 @@ constexpr Key name_server_keys[] = {
         .within(0, 10000),
     {"control.tokens", path, "",
      "The file of tokens for remote control. Each line is `NAME TOKEN`, optionally followed by `read-only`, "
-     "`commands=A,B` or `services=A,B`."},
+     "`commands=A,B`, `services=A,B` or `team=NAME`."},
 
     {"log", mapping, "", "The log, which is written to standard error."},
     Key{"log.format", word, "logfmt",

@@ -348,6 +348,28 @@ constexpr Key services_keys[] = {
      "Whether the services move together or not at all. If false, each moves independently, and the group is "
      "only a name."},
 
+    {"teams", mapping, "", "Teams that manage their own names through the API."},
+    {"teams.*", mapping, "",
+     "A team, by its name. A line of `control.tokens` with `team=NAME` is its token."},
+    Key{"teams.*.names", list, "",
+        "The domains of the team. They must not overlap those of another team, a name server, or a rule of "
+        "`kubernetes.services`."}
+        .always(),
+    {"teams.*.names.[]", name, "", "A name that the team owns, together with all names below it."},
+    {"teams.*.networks", mapping, "",
+     "The addresses that the team's services may answer and probe, by datacenter. A loopback, link-local or "
+     "multicast address, or one of a name server, needs an entry of its own, such as `127.0.0.1/32`."},
+    {"teams.*.networks.*", list, "", "The team's networks in the datacenter of this name."},
+    {"teams.*.networks.*.[]", prefix, "", "A network."},
+    {"teams.*.templates", list, "",
+     "The templates that the team's services may `use`. Their checks send their headers and client "
+     "certificates to the team's addresses."},
+    {"teams.*.templates.[]", text, "", "The name of a template."},
+    Key{"teams.*.max_targets", count, "500",
+        "The maximum number of the team's targets, each of which is one address with one check. It also "
+        "limits the number of its names."}
+        .within(1, 10000),
+
     {"rules", mapping, "", "Limits on automatic changes, for all services."},
     Key{"rules.min_datacenters", count, "1",
         "The minimum number of datacenters that Fairway keeps in rotation for a service, even if they fail. "

@@ -122,6 +122,10 @@ bool read_service(const Name& name, const Node::Member& member, Binding& b) {
     bool joined = false; // by whom stands in the endpoints
     m.choose("kubernetes", joined, {{"join", true}});
     read_tags(m, s, b);
+    if (const Team* team = b.model.team_of(name)) {
+        s.team = team->name;
+        if (std::ranges::count(s.tags, s.team) == 0) s.tags.push_back(s.team);
+    }
     read_min_healthy(m, s, b);
     enum class Families { same_site, independent } families{};
     m.choose("families", families,

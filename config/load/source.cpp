@@ -1,6 +1,7 @@
 #include "config/load/source.hpp"
 
 #include "config/load/kubernetes/joined_services.hpp"
+#include "config/load/teams/section.hpp"
 #include "config/load/zones/acme.hpp"
 #include "config/load/zones/wildcards.hpp"
 #include "config/text.hpp"
@@ -91,7 +92,9 @@ std::shared_ptr<Model> Source::bind(const std::vector<Join>& joins, Diagnostics&
     read_checks(file, b_);
     note_zone_names(file, b_);
     note_private_countries(file, b_);
+    read_teams(file, b_);
     read_services(file, b_);
+    apart(found_.faults(), [&] { note_team_policies(b_); });
     read_rules(file, b_);
     for (const auto& [name, member] : open_) add_pattern(name, member.value);
     for (const JoinRules::Rule& rule : rules_.all())
@@ -115,6 +118,8 @@ std::shared_ptr<Model> Source::bind(const std::vector<Join>& joins, Diagnostics&
     review(b_);
     review_wildcards(b_);
     add_acme_records(b_);
+    review_teams(file, rules_, b_);
+    if (!b_.model.teams.empty()) teams_ = std::make_shared<TeamBinder>(b_, document_, found_);
     split_families(b_);
     b_.services = std::vector<ServiceNotes>(); // they are not of the halves, and a join makes its own
     for (Node::Member& section : document_.members)

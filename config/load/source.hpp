@@ -6,6 +6,7 @@
 
 #include "config/load/binding.hpp"
 #include "config/load/kubernetes/joined.hpp"
+#include "config/load/teams/binder.hpp"
 
 #include <filesystem>
 #include <map>
@@ -32,6 +33,7 @@ class Source {
     void read_data_files(Model& model, Diagnostics& problems);
     const std::set<std::string>& data_files() const { return b_.data_files; }
 
+    const std::shared_ptr<TeamBinder>& teams() const { return teams_; } ///< null: there are none
     const JoinRules& rules() const { return rules_; }
     /// The first fault of a template or an open service for which objects cannot join; empty: there is none.
     const std::string& template_fault() const { return template_fault_; }
@@ -64,6 +66,7 @@ class Source {
     Diagnostics found_;
     Binding b_{found_}; ///< its model is empty between calls
     JoinRules rules_;
+    std::shared_ptr<TeamBinder> teams_;
     std::map<Name, Node::Member> open_; ///< services of the files that objects may join, as written
     std::map<Name, Bound> configured_;  ///< all services of the files, before any object joins
     std::map<Name, Joined> joined_;

@@ -8,7 +8,8 @@ from markdown_text import NOTICE, guide_links, wrapped
 EXAMPLES = pathlib.Path(__file__).with_name("section_examples.yaml")
 GUIDES = {
     "include": "files",
-    "templates": "kubernetes",
+    "templates": "kubernetes teams",
+    "teams": "teams",
     "node": "cluster-operations",
     "cluster": "by-hand cluster-operations",
     "kubernetes": "kubernetes",

@@ -126,6 +126,14 @@ groups:
       - www.example.com
       - api.example.com
 
+teams:
+  blog:
+    names:
+      - blog.example.com
+    networks:
+      east:
+        - 192.0.2.64/26
+
 rules:
   switch_at_most_every: 10m
   hold_windows:

@@ -267,13 +267,15 @@ void ask(const Policy& policy, Asked& asked) {
 
 Asked asked_of_clients(const Binding& b) {
     Asked asked;
+    const auto ask_for = [&](const Policy& policy) {
+        ask(policy, asked);
+        if (auto* geo = std::get_if<Geo>(&policy); geo && geo->branches.empty())
+            for (const Datacenter& d : b.model.datacenters)
+                if (!d.region.empty()) asked.regions.insert(d.region);
+    };
     for (const auto* services : {&b.model.services, &b.patterns})
-        for (const Service& s : *services) {
-            ask(s.policy, asked);
-            if (auto* geo = std::get_if<Geo>(&s.policy); geo && geo->branches.empty())
-                for (const Datacenter& d : b.model.datacenters)
-                    if (!d.region.empty()) asked.regions.insert(d.region);
-        }
+        for (const Service& s : *services) ask_for(s.policy);
+    for (const Policy& policy : b.team_policies) ask_for(policy);
     return asked;
 }
 

@@ -37,6 +37,7 @@ const std::vector<Omission> omitted_keys{
            "*.addresses *.kubeconfig *.context *.ca *.external_dns_token_file services.[].clusters "
            "services.[].namespaces services.[].kinds"),
      "They concern the watches and which objects the loader admits. The worlds supply admitted objects."},
+    {{"teams"}, "The daemon stores their names. tests/sim/cluster/team_targets.cpp covers their decisions."},
     {{"clients.geoip"}, "The loader turns it into the same classes of clients as clients.networks."},
     {{"clients.learned"}, "The daemon keeps the book of samples. The worlds supply its result."},
     {{"services.*.hooks.*.http"}, "Only the hook runner tells it from exec, and that is simulated."},
