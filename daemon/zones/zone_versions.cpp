@@ -31,6 +31,18 @@ std::vector<std::string> zone_texts(const std::vector<Name>& zones) {
     return texts;
 }
 
+policies::StandingDecisions without_team_changes(const Model& model,
+                                                 const policies::StandingDecisions& before,
+                                                 policies::StandingDecisions next) {
+    for (const Service& s : model.services) {
+        if (!s.from_api) continue;
+        const std::string title = s.title();
+        next.erase(title);
+        if (const auto old = before.find(title); old != before.end()) next.insert(*old);
+    }
+    return next;
+}
+
 policies::NodeZones reported_zones(const ZoneNumbers& told) {
     policies::NodeZones node;
     for (const auto& [name, status] : told.statuses)
@@ -163,7 +175,17 @@ void ZoneVersions::follow_decisions() {
         secondaries_.set_outdated(outdated_);
     }
     if (next == decisions_) return;
-    if (newest_->effect(decisions_, next) == Serials::Effect::changes && !budget_.spend(now.mono)) return;
+    // The services of teams have their own budget, so that they cannot delay the NOTIFY of a failover.
+    const Model& model = parts_.controller.engine().model();
+    const auto changes = [&](const auto& to) {
+        return newest_->effect(decisions_, to) == Serials::Effect::changes;
+    };
+    if (auto own = without_team_changes(model, decisions_, next); changes(own)) {
+        if (!budget_.spend(now.mono)) return;
+    } else if (own != next && changes(next) && !team_budget_.spend(now.mono)) {
+        if (own == decisions_) return;
+        next = std::move(own);
+    }
     decisions_ = next;
     decided_.insert(outdated_.begin(), outdated_.end());
     parts_.loader.hear([next = std::move(next)](Serials& s) { return s.follow(next); });

@@ -73,7 +73,7 @@ class ZoneVersions {
     Loop::HandlePtr timer_;
 
     policies::StandingDecisions decisions_; ///< as the loader has them
-    policies::SerialBudget budget_;
+    policies::SerialBudget budget_, team_budget_;
     std::set<Name> outdated_; ///< the zones whose offered version lacks a decision
     std::set<Name> decided_;  ///< the zones with a decision that no secondary is known to have
     std::map<std::string, std::map<Name, policies::ZoneVersion>> peer_versions_; ///< by node

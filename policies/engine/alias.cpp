@@ -65,6 +65,17 @@ Model& unshared(ModelPtr& model) {
     return *std::const_pointer_cast<Model>(model);
 }
 
+/// Removes what the team of the service may not answer or probe.
+std::vector<IpAddress> permitted(std::vector<IpAddress> addresses, const Model& model, const Service& service,
+                                 EndpointIndex e) {
+    if (!service.from_api) return addresses;
+    const Team* team = model.find_team(service.team);
+    std::erase_if(addresses, [&](const IpAddress& a) {
+        return !team || !team->permits(service.endpoints[e].datacenter, a);
+    });
+    return addresses;
+}
+
 /// The configuration with what its aliases have; itself where there are none.
 ModelPtr with_addresses(const ModelPtr& configured, const std::map<AliasKey, AliasState>& aliases) {
     if (aliases.empty()) return configured;
@@ -215,6 +226,9 @@ void Aliases::adopt(ModelPtr next, const Restored& restored, Now now) {
             if (r.recreated) a->second.recreated = now.mono;
             resolve(a->second.alias, known);
         }
+    for (auto& [key, a] : aliases_) // A reload may have narrowed the networks of a team.
+        for (auto* known : {&a.alias.found, &a.alias.vanished})
+            *known = permitted(std::move(*known), *configured_, configured_->services[a.service], a.endpoint);
     realiased_.clear();
     model_ = with_addresses(configured_, aliases_);
 }
@@ -279,6 +293,10 @@ void Aliases::take_name(const AliasKey& key, AliasState& a, const NameObservatio
         unshared(model_).services[a.service].endpoints[a.endpoint].recreated = true;
     }
     if (a.alias.object) select_addresses(*whole, *configured_, key.datacenter);
+    if (!whole->addresses.empty()) {
+        whole->addresses = permitted(std::move(whole->addresses), *configured_, service, a.endpoint);
+        if (whole->addresses.empty()) whole->error = "it has no address in the team's networks";
+    }
     out.names_changed |= hosts != a.hosts.size() || !seen.hosts.empty();
     out.aliases |= hosts != a.hosts.size() || !seen.hosts.empty(); // host names are stored, too
     const auto before = a.alias.found;

@@ -49,6 +49,7 @@ void Voting::convene(Now now) {
     votes_.owes_announcement |= votes_.cluster.pair != cluster.pair;
     votes_.cluster = cluster;
     votes_.answered.assign(model().datacenters.size(), Instant{});
+    votes_.teams_answered = votes_.answered;
     votes_.place_of.clear();
     for (const Datacenter& d : model().datacenters) votes_.place_of.push_back(votes_.places.find(d.name));
     votes_.unwitnessed.clear();

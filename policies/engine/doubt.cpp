@@ -48,6 +48,7 @@ std::vector<Witness> SelfDoubt::witnesses(Now now) const {
                  now.mono - m.health.works.since <= witness_memory;
         // What Prometheus knows of a site is no answer of the site's.
         const bool hearsay = std::holds_alternative<PrometheusCheck>(m.spec.check->kind);
+        if (is_of_team(m)) continue;
         if (m.datacenter && (young || is_presumed(m)) && looked(m) && !hearsay)
             list.push_back(witness_of(m, slot, false));
     }
@@ -73,9 +74,16 @@ void SelfDoubt::judge_silence(Effects& out, Now now) {
         b.postponed = m.health.is_below_bar(timing, now.mono) ? std::optional(in_turn) : std::nullopt;
         if (b.postponed) continue;
         if (!all) all = witnesses(now);
-        bool settle = b.deadline && *b.deadline <= now.mono;
+        // A team chooses its timing, so its target neither has others probed nor starts self-doubt. It waits
+        // while the targets of the files look like this node's isolation.
+        const bool settle = is_of_team(m) || (b.deadline && *b.deadline <= now.mono);
         World world = judge(*all, model().node.datacenter, *m.health.silent_since, settle);
         if (!settle && waits_for_others(b, world, out, now)) continue;
+        if (world.doubt && !votes().acts() && is_of_team(m)) {
+            b.suspects_uplink = true;
+            b.postponed = now.mono + 1s;
+            continue;
+        }
         if (world.doubt && !votes().acts()) {
             b.suspects_uplink = m.spec.detection == Detection::overlapping && now.mono < in_turn;
             if (!b.suspects_uplink) return enter_doubt(world, out, now);

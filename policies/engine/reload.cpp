@@ -200,6 +200,7 @@ void Engine::State::take_over(BoundModel next, bool reload, Effects& out, Now no
     services().attach_hooks();
     record_sync().join_cluster(out, now);
     if (reload) removed().forget_removed(out, now);
+    removed().forget_deleted(*old, out);
     out.aliases = !aliases().all().empty();
     for (const MemberState& m : targets()) // what is looked at in another way from now on has its old role
         if (m.health.claim.known && m.health.last.begun == Instant{})

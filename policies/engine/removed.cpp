@@ -24,10 +24,17 @@ void RemovedServices::note_absent(const Model& old_model, const std::vector<Serv
     for (const ServiceState& s : old_services) {
         const Service& service = old_model.services[s.index];
         if (model().find_service(Title{service.name, service.family})) continue;
+        if (service.from_api) continue; // forget_deleted() deletes its record
         const auto has_joined = [](const Endpoint& e) { return e.requested_weight.has_value(); };
         absent_.insert_or_assign(service.title(), Absent{stored(s, old_model, now).fields(),
                                                          std::ranges::any_of(service.endpoints, has_joined)});
     }
+}
+
+void RemovedServices::forget_deleted(const Model& old_model, Effects& out) const {
+    for (const Service& service : old_model.services)
+        if (service.from_api && !model().find_service(service.name))
+            out.forgotten_services.push_back(service.title());
 }
 
 void RemovedServices::recall(ServiceState& s, Now now) {

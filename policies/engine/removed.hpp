@@ -30,6 +30,8 @@ class RemovedServices : public Part {
 
     // removed.cpp
     void note_absent(const Model& old_model, const std::vector<ServiceState>& old_services, Now now);
+    /// The service of a team that the model has lost does not come back by itself.
+    void forget_deleted(const Model& old_model, Effects& out) const;
     /// Restores what was kept of a service that is back.
     void recall(ServiceState& s, Now now);
     void forget_removed(Effects& out, Now now);

@@ -149,6 +149,7 @@ MemberReport report_of(const MemberState& m, Instant started) {
                    .fails = m.health.works.fails,
                    .since = m.health.since() == Instant{} ? started : m.health.since()};
     r.stateful = m.spec.stateful;
+    r.of_team = is_of_team(m);
     r.first_failed = m.health.first_failed.value_or(r.since);
     if (is_primary_among_standbys(m)) r.requirements = Readiness::ready;
     if (r.requirements == Readiness::unready) r.unmet = unmet_requirement(m);
@@ -292,6 +293,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     r.fault = s.fault;
     r.diverging_since = s.diverging_since;
     r.tags = c.service.tags;
+    r.team = c.service.team;
     if (c.service.group) r.group = c.model.groups[*c.service.group].name;
     auto list = candidates(s, c);
     r.endpoints.reserve(s.endpoints.size());

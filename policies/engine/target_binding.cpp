@@ -50,7 +50,11 @@ std::vector<MemberState> successors(std::vector<MemberState>& old, std::span<con
     std::unordered_map<std::string, Sparse<StoreTrack>> stores;
     std::set<std::string> proved;
     const auto place = [](const ProbeSpec& spec) {
-        return spec.target_text().append(" ").append(kind_name(spec.check->kind));
+        return spec.target_text()
+            .append(" ")
+            .append(kind_name(spec.check->kind))
+            .append(" ")
+            .append(spec.check->team);
     };
     known.reserve(old.size());
     for (MemberState& m : old) {
@@ -143,6 +147,10 @@ void Targets::bind(Now now, std::optional<Binding> prepared) {
     for (std::size_t i = 0; i < members_.size(); ++i) slot_of_[members_[i].id] = static_cast<std::int32_t>(i);
     for (const MemberState& m : old_members) {
         if (slot_of_[m.id] >= 0) continue;
+        if (is_of_team(m)) { // Teams write without a reload, which deletes the other records.
+            deleted_.push_back(m.spec.key());
+            continue;
+        }
         absent_members_.insert(m.spec.key());
         if (m.health.works.verdict != Readiness::undecided)
             outdated_.push_back(without_verdict(record_of(m, now)));
@@ -229,6 +237,7 @@ void Targets::forget_absent(Effects& out) {
 }
 
 void Targets::store_outdated(Effects& out) {
+    std::ranges::move(std::exchange(deleted_, {}), std::back_inserter(out.forgotten_members));
     std::ranges::move(std::exchange(outdated_, {}), std::back_inserter(out.members));
 }
 

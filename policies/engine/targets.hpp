@@ -35,7 +35,7 @@ class Targets : public Part {
         return std::make_shared<std::pair<Discarded, Discarded>>(binding_, told_);
     }
     void await_probe(MemberId id) { members_[find(id).value()].health.awaited = true; }
-    bool has_outdated() const { return !outdated_.empty(); }
+    bool has_outdated() const { return !outdated_.empty() || !deleted_.empty(); }
     bool has_absent() const { return !absent_members_.empty(); }
 
     // failure_counts.cpp
@@ -86,6 +86,7 @@ class Targets : public Part {
     std::vector<MemberState> members_;     ///< by slot
     std::vector<std::int32_t> slot_of_;    ///< by MemberId; -1: gone
     std::vector<MemberRecord> outdated_;   ///< to be stored without their verdicts
+    std::vector<std::string> deleted_;     ///< the keys of teams' targets whose records are to be deleted
     std::set<std::string> absent_members_; ///< the keys of records that no target has
 };
 

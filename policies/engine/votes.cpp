@@ -54,14 +54,19 @@ bool Voting::witnessed(const MemberState& m) const {
     const Instant since = m.health.last.begun;
     if (votes_.reference_answered >= since) return true;
     if (votes_.cluster.pair) return false; // Only a reference ends its isolation (L25).
-    for (DatacenterIndex d = 0; d < votes_.answered.size(); ++d)
-        if (d != m.datacenter && d != model().node.datacenter && votes_.answered[d] >= since) return true;
+    for (DatacenterIndex d = 0; d < votes_.answered.size(); ++d) {
+        const Instant latest =
+            std::max(votes_.answered[d], is_of_team(m) ? votes_.teams_answered[d] : Instant{});
+        if (d != m.datacenter && d != model().node.datacenter && latest >= since) return true;
+    }
     return false;
 }
 
 void Voting::note_answer(const MemberState& m, const Observation& seen) {
     if (!seen.heard() || is_told(*m.spec.check)) return;
-    Instant& latest = m.datacenter ? votes_.answered[*m.datacenter] : votes_.reference_answered;
+    if (is_of_team(m) && !m.datacenter) return;
+    auto& by_datacenter = is_of_team(m) ? votes_.teams_answered : votes_.answered;
+    Instant& latest = m.datacenter ? by_datacenter[*m.datacenter] : votes_.reference_answered;
     latest = std::max(latest, seen.begun);
 }
 
@@ -102,7 +107,7 @@ bool Voting::dates_are_doubtful(const MemberState& m) const {
     };
     if (votes_.heard != only(votes_.self()) || !out_of_date(m)) return false;
     return std::ranges::any_of(targets(), [&](const MemberState& other) {
-        return other.datacenter != m.datacenter && out_of_date(other);
+        return other.datacenter != m.datacenter && out_of_date(other) && !is_of_team(other);
     });
 }
 
@@ -148,7 +153,8 @@ bool Voting::send_vote(MemberSlot slot, const MemberHealth& health, Vote vote, E
 
 void Voting::await_witness(MemberSlot slot, Effects& out) {
     if (std::ranges::find(votes_.unwitnessed, slot) != votes_.unwitnessed.end()) return;
-    const bool first = votes_.unwitnessed.empty();
+    const auto of_team = [&](MemberSlot s) { return is_of_team(targets()[s]); };
+    const bool first = !of_team(slot) && std::ranges::all_of(votes_.unwitnessed, of_team);
     votes_.unwitnessed.push_back(slot);
     if (!first) return; // they have been asked just now
     std::size_t asked = 0;
@@ -156,7 +162,8 @@ void Voting::await_witness(MemberSlot slot, Effects& out) {
         const bool elsewhere =
             !other.datacenter || (!votes_.cluster.pair && other.datacenter != targets()[slot].datacenter &&
                                   other.datacenter != model().node.datacenter);
-        if (!elsewhere || !other.health.last.heard() || is_told(*other.spec.check)) continue;
+        if (!elsewhere || !other.health.last.heard() || is_told(*other.spec.check) || is_of_team(other))
+            continue;
         out.look.push_back(other.id);
         if (++asked == asked_elsewhere) return;
     }

@@ -76,6 +76,10 @@ inline bool is_readers_primary(const BoundCheck& b, const MemberState& m) {
 /// False if somebody else reports on it. Such reports, present or missing, say nothing about whether a site
 /// answers (L1a).
 bool looked_at(const MemberState& m);
+
+/// A team has defined it through the API. One wrong deployment must not start or block the failover of a
+/// database, so it is no evidence about a datacenter or about this node's network.
+inline bool is_of_team(const MemberState& m) { return !m.spec.check->team.empty(); }
 /// Whether its latest answer has a position that can be compared with that of another server (L16).
 bool reports_position(const ProbeSpec& spec, const Facts& facts);
 /// Why a primary with these facts completes no write; empty: it does, or it is no primary (L14).

@@ -133,7 +133,9 @@ struct Assembly {
     std::vector<MemberId> members; ///< whose they are, likewise
     std::vector<Instant>
         answered; ///< by datacenter: begin of the latest look that something there has answered
-    Instant reference_answered{};        ///< the same of the references
+    Instant reference_answered{}; ///< the same of the references
+    std::vector<Instant>
+        teams_answered{}; ///< the same of the targets of teams, which witness only for each other
     std::vector<MemberSlot> unwitnessed; ///< silent, and nobody else has answered since
     std::uint16_t first_row = 0;         ///< another one after each start
     std::optional<Instant> cut_off;      ///< since when most places are not heard

@@ -112,7 +112,7 @@ std::map<std::string, DeadSite, std::less<>> find_dead_sites(const Report& r) {
             const auto site = starting.find(service);
             return site != starting.end() && site->second == m.datacenter;
         };
-        if (!m.services.empty() && std::ranges::all_of(m.services, starts)) continue;
+        if (m.of_team || (!m.services.empty() && std::ranges::all_of(m.services, starts))) continue;
         if (!looks_itself(m) || !m.last || (m.last->outcome == Outcome::unknown && !m.last->about_us()))
             continue;
         SiteTargets& site = sites[m.datacenter];

@@ -34,7 +34,8 @@ class StandingService {
     std::string unknown(const StandingAnswer& answer) const {
         if (service_.follows_primary() && !decision_)
             return "the primary of " + service_.title() + " is not known yet";
-        if (answer.cname || !answer.addresses.empty()) return {};
+        // The alias of a team must not keep the whole zone from the secondaries.
+        if (answer.cname || !answer.addresses.empty() || service_.from_api) return {};
         for (EndpointIndex e = 0; e < service_.endpoints.size(); ++e)
             if (is_unresolved(e) && includes(service_.policy, e))
                 return service_.title() + " waits for the addresses of " + service_.endpoints[e].source() +

@@ -50,7 +50,7 @@ scenarios = files(
   'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp', 'cluster/required_role.cpp', 'cluster/stores.cpp',
   'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/interruption.cpp',
   'cluster/missing_reports.cpp', 'cluster/open_ended.cpp', 'cluster/many_databases.cpp',
-  'cluster/overrides.cpp', 'cluster/detection.cpp', 'cluster/partial_failures.cpp', 'cluster/before_fence.cpp', 'cluster/after_fence.cpp', 'cluster/shared_database.cpp', 'cluster/votes.cpp', 'cluster/without_peer.cpp')
+  'cluster/overrides.cpp', 'cluster/detection.cpp', 'cluster/partial_failures.cpp', 'cluster/before_fence.cpp', 'cluster/after_fence.cpp', 'cluster/shared_database.cpp', 'cluster/team_targets.cpp', 'cluster/votes.cpp', 'cluster/without_peer.cpp')
 # The scenarios of the gate and the pair are a program of their own, because the first tier has no time to compile the others.
 safety_scenarios = files(
   'drills/renewed_report.cpp', 'drills/safe_defaults.cpp',

@@ -41,7 +41,8 @@ bool witnessed(const ServiceContext& c, EndpointIndex e, Instant since) {
     return std::ranges::any_of(c.members, [&](const MemberState& m) {
         const bool outside =
             !m.datacenter || (m.datacenter != silent && m.datacenter != c.model.node.datacenter);
-        return outside && speaks_itself(m) && m.health.last.heard() && m.health.last.begun >= since;
+        return outside && !is_of_team(m) && speaks_itself(m) && m.health.last.heard() &&
+               m.health.last.begun >= since;
     });
 }
 
@@ -196,7 +197,7 @@ bool would_be_isolated(const ServiceContext& c, EndpointIndex e) {
     NodeSet reached = votes.present();
     if (votes.are_majority(reached & ~votes.nodes_in(c.datacenter(e)))) return false;
     for (const MemberState& m : c.members) {
-        if (!m.health.last.heard() || is_told(*m.spec.check)) continue;
+        if (!m.health.last.heard() || is_told(*m.spec.check) || is_of_team(m)) continue;
         if (!m.datacenter) return false;
         reached |= votes.nodes_in(m.spec.datacenter);
     }
@@ -208,7 +209,7 @@ bool too_many_would_doubt(const ServiceContext& c, EndpointIndex e) {
     if (!references_time_out(c)) return false;
     NodeSet sure = 0;
     for (const MemberState& m : c.members)
-        if (m.datacenter && m.spec.datacenter != c.datacenter(e) && m.health.last.heard())
+        if (m.datacenter && m.spec.datacenter != c.datacenter(e) && m.health.last.heard() && !is_of_team(m))
             sure |= c.votes->present() & ~c.votes->nodes_in(m.spec.datacenter);
     return !c.votes->are_majority(sure, c.datacenter(e));
 }
