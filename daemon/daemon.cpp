@@ -34,6 +34,7 @@
 #include "daemon/serving/dns_front.hpp"
 #include "daemon/store/carried_counters.hpp"
 #include "daemon/store/learner.hpp"
+#include "daemon/teams/team_store.hpp"
 #include "daemon/zones/zone_versions.hpp"
 #include "probes/uv_loop.hpp"
 #include "probes/worker.hpp"
@@ -133,16 +134,13 @@ struct Daemon::State {
           controller(loop, prober, storage, right, outlets(), loaded.model, restored, open_incidents),
           neighbours(
               loop, http_client, loaded.model->cluster, &given.sockets,
-              {controller,
-               right,
+              {controller, right,
                [this](const std::string& id, const OperatorMessage& text) { alarms.cluster(id, text); },
-               full_version,
-               [this](const Command& c) { return operators.ordered(c); },
+               full_version, [this](const Command& c) { return operators.ordered(c); },
                [this] { return zones.numbers(); },
                [this](const std::string& node, const ZoneNumbers& told) { zones.received(node, told); },
                [this](const ServiceOutage& outage) { evidence.heard(outage); },
-               {},
-               {},
+               [this] { return teams.reports(); }, [this] { teams.review(); },
                [this]() -> const SharedCommands& { return recorder.shared_commands(); },
                [this](const std::string& node, const JournalEntry& command, WallTime::duration ahead) {
                    recorder.peer_command(node, command, ahead);
@@ -211,11 +209,14 @@ struct Daemon::State {
     KubernetesClusters kubernetes{{loop, http_client, storage, controller, neighbours, alarms, loader, log},
                                   settings.state.directory};
     ExternalDns external_dns{routes, control_thread, controller, kubernetes, log};
+    TeamStore teams{
+        {loop, control_thread, http_client, controller, neighbours, loader, alarms, recorder, reports},
+        settings.state.directory};
     CarriedCounters carried;
     ZoneVersions zones;
     /// These two run in the loader's thread, which ends before them.
     Adoption adoption{{loop, control_thread, log, front, controller, neighbours, kubernetes, zones, learner,
-                       listeners, alerts, alarms, recorder, loader}};
+                       listeners, alerts, alarms, recorder, loader, teams}};
     Handover handover;
     Loader loader;
     Learner learner;
@@ -249,6 +250,7 @@ struct Daemon::State {
         Report r = controller.report();
         front.observe(r);
         kubernetes.observe(r);
+        teams.observe(r);
         if (settled) readiness.observe(r);
         zones.observe(r);
         return r;
@@ -288,11 +290,13 @@ struct Daemon::State {
     // ---- HTTP
 
     void add_routes() {
-        add_status_routes(routes, reports, liveness, {full_version, settings.file, wall_now(), getpid()});
+        add_status_routes(routes, reports, liveness, {full_version, settings.file, wall_now(), getpid()},
+                          [this] { return teams.awaited(); });
         add_metrics_route(routes, {reports, metrics, carried, front, alerts, worker, listeners, kubernetes,
                                    [this] { return zones.vitals(); }});
         add_command_routes(routes, control_thread, operators);
         add_admin_routes(routes, control_thread, loader, handover, kubernetes, recorder);
+        add_team_routes(routes, {teams, control_thread, controller});
         add_test_page_route(routes, control_thread, alerts, recorder);
         add_preview_routes(routes, control_thread, controller, loader, reports, front, settings.file);
         add_latency_routes(routes, control_thread, controller, learner, recorder);
@@ -371,6 +375,7 @@ struct Daemon::State {
         evidence.started();
         neighbours.start();
         zones.start();
+        teams.start();
         if (const auto period = watchdog_period()) stay_alive(*period);
         notify_ready();
         log.write(Severity::info, "ready",

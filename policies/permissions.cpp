@@ -26,7 +26,10 @@ const std::vector<PermissionRow>& permission_rows() {
                                {"compare", "check-config"},
                                {"test-page", "test-page"},
                                {"kubernetes-accept", "kubernetes"},
-                               {"external-dns", "kubernetes"}});
+                               {"external-dns", "kubernetes"},
+                               {"names", "names"},
+                               {"addresses", "addresses"},
+                               {"acme", "acme"}});
         return all;
     }();
     return rows;
@@ -54,6 +57,17 @@ std::vector<std::string_view> permission_names() {
     return names;
 }
 
+Permissions::Names team_permissions() { return {"names", "addresses", "acme", "drain", "weight"}; }
+
+Permissions with_team_services(Permissions permissions, const Model& model) {
+    if (permissions.team.empty()) return permissions;
+    permissions.services.emplace();
+    for (const Service& s : model.services)
+        if (s.team == permissions.team && !s.stateful && s.hooks.empty() && !s.group)
+            permissions.services->insert(s.name.to_string());
+    return permissions;
+}
+
 bool is_of_services(std::string_view permission) {
     const auto row = std::ranges::find(permission_rows(), permission, &PermissionRow::name);
     return row != permission_rows().end() && row->of_services;
@@ -75,12 +89,16 @@ std::string command_denial(const Permissions& permissions, const Command& comman
     if (command.while_frozen && permissions.commands && !permissions.commands->contains("freeze"))
         return limit_text(*permissions.commands) + ", and --while-frozen needs the permission freeze";
     if (!permissions.services) return {};
+    const std::string limit = permissions.team.empty()
+                                  ? limit_text(*permissions.services)
+                                  : "this token is limited to the services of the team " + permissions.team +
+                                        " that have no database, hooks or group";
     if (has_open_scope(command) || affected.empty())
-        return limit_text(*permissions.services) + ", and the command is not about one of them";
+        return limit + ", and the command is not about one of them";
     for (const std::string& title : affected)
         if (std::ranges::none_of(*permissions.services,
                                  [&](const std::string& own) { return means(own, title); }))
-            return limit_text(*permissions.services) + ", and the command affects " + title;
+            return limit + ", and the command affects " + title;
     return {};
 }
 

@@ -38,6 +38,17 @@ bool is_page(const Alert::Fields& labels) {
     return labels.contains("page") && labels.contains("incident_uid");
 }
 
+void add_team_labels(std::vector<Alert>& alerts, std::span<const policies::ServiceReport> services) {
+    std::map<std::string_view, std::string_view> teams;
+    for (const policies::ServiceReport& s : services)
+        if (!s.team.empty()) teams.emplace(s.name, s.team);
+    for (Alert& alert : alerts) {
+        const auto service = alert.labels.find("service");
+        const auto team = service == alert.labels.end() ? teams.end() : teams.find(service->second);
+        if (team != teams.end()) alert.labels.emplace("team", team->second);
+    }
+}
+
 Alert alert_of(const Alarm& a) {
     return {without_empty({{"alertname", alert_name(a.id)},
                            {"severity", std::string(to_string(a.severity))},
@@ -99,11 +110,12 @@ std::vector<Alert> incident_alerts(const policies::Report& report) {
 }
 
 bool AlarmLedger::update(std::span<const Alarm> alarms, Now now, std::vector<Alert> incidents, bool steady,
-                         std::span<const Alarm> muted) {
+                         std::span<const Alarm> muted, std::span<const policies::ServiceReport> services) {
     using enum policies::IncidentPage::Delivery;
     bool news = false;
     std::vector<Alert> current = std::move(incidents);
     for (const Alarm& a : alarms) current.push_back(alert_of(a));
+    add_team_labels(current, services);
     std::set<const Entry*> there;
     for (Alert& alert : current) {
         auto [at, fresh] = entries_.try_emplace(std::move(alert.labels));

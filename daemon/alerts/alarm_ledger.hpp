@@ -47,8 +47,10 @@ class AlarmLedger {
 
     /// The alarms and incidents there are now. True if one has begun or ended. `steady`: the Alertmanager has
     /// accepted all messages for a while. `muted` only explains why a page ends.
+    /// An alert about one of `services` that a team owns gets the label `team`.
     bool update(std::span<const policies::Alarm> alarms, Now now, std::vector<Alert> incidents = {},
-                bool steady = true, std::span<const policies::Alarm> muted = {});
+                bool steady = true, std::span<const policies::Alarm> muted = {},
+                std::span<const policies::ServiceReport> services = {});
     /// Call it after update(), with the groups whose pages this Alertmanager lacks and is not sent. It would
     /// report the end of an earlier revision as the end of the incident.
     void drop_ends(const std::set<std::string>& groups);

@@ -137,7 +137,8 @@ policies::PageHolders::Groups AlertmanagerSender::update_ledger() {
         else if (alert.delivery == always) sent.insert(group->second);
     }
     if (setup_.heartbeat) alerts.push_back(heartbeat_alert(setup_.node, *report_, now));
-    ledger_.update(report_->alarms, report_->at, std::move(alerts), now >= steady_from_, report_->muted);
+    ledger_.update(report_->alarms, report_->at, std::move(alerts), now >= steady_from_, report_->muted,
+                   report_->services);
     ledger_.drop_ends(skipped);
     return sent;
 }

@@ -231,7 +231,7 @@ void Etcd::read(std::string prefix, std::uint64_t after, Done done) {
 
 void Etcd::write(std::vector<Write> all, Done done) {
     std::vector<etcd::Put> puts;
-    for (Write& w : all) puts.push_back({root_ + w.key, std::move(w.value), w.stood});
+    for (Write& w : all) puts.push_back({root_ + w.key, std::move(w.value), w.stood, w.stood != Write::any});
     gateway_.post([body = etcd::transaction(puts), done = std::move(done)](Gateway& g) mutable {
         g.call("/v3/kv/txn", std::move(body), std::move(done));
     });

@@ -35,6 +35,12 @@ class Neighbours {
     void tell_outage(const policies::ServiceOutage& outage) {
         if (parts_) parts_->peers.tell_outage(outage);
     }
+    void tell_teams() {
+        if (parts_) parts_->peers.tell_teams();
+    }
+    std::map<std::string, TeamReports> team_reports() const {
+        return parts_ ? parts_->peers.team_reports() : std::map<std::string, TeamReports>();
+    }
     bool hears(std::string_view node) const { return parts_ && parts_->peers.hears(node); }
     void order(NodeIndex n, policies::Command command, Peers::Done done);
     void refresh(std::function<void(const std::string& problem)> done) {

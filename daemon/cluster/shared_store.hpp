@@ -35,7 +35,8 @@ class SharedStore {
     };
     using Done = std::function<void(Answer)>; ///< in the control loop, once; never after the store's end
     struct Write {
-        std::string key, value;  ///< without a value the entry is removed
+        static constexpr std::uint64_t any = ~std::uint64_t{0}; ///< as `stood`: nothing is expected
+        std::string key, value;                                 ///< without a value the entry is removed
         std::uint64_t stood = 0; ///< Entry::changed as it is expected; 0: there is no such entry yet
     };
 

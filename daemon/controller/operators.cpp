@@ -28,9 +28,10 @@ std::variant<Commanded, BadRequest> Operators::command(const Command& c, const A
     const Engine& engine = to_.controller.engine();
     if (auto why = unknown_name(c, engine.model()); !why.empty() && !ends_override(c, engine))
         return BadRequest{std::move(why)};
+    const Permissions permissions = with_team_services(asker.permissions, engine.model());
     const auto affected =
-        asker.permissions.services ? engine.affected_by(c, to_.loop.now()) : std::vector<std::string>();
-    if (auto why = command_denial(asker.permissions, c, affected); !why.empty()) {
+        permissions.services ? engine.affected_by(c, to_.loop.now()) : std::vector<std::string>();
+    if (auto why = command_denial(permissions, c, affected); !why.empty()) {
         to_.recorder.command(asker, command_entry(c), {false, why, {}});
         return BadRequest{std::move(why), true};
     }

@@ -17,7 +17,8 @@ Command reload() {
     return {"reload",
             "Reload the configuration. If it has errors, the running one stays in effect.",
             {{flag, "force",
-              "Reload even if that removes more than half of the services or zones. Also resolves the alarm "
+              "Reload even if that removes more than half of the services or zones, or a name that a team "
+              "has stored. Also resolves the alarm "
               "zone_key."},
              {option, "reason", "The reason, which is shown in history."}},
             run_reload};

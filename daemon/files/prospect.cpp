@@ -75,9 +75,11 @@ std::string loss(const std::set<std::string>& running, const std::set<std::strin
 }
 
 std::string loss_by(const Model& running, const Model& next) {
-    const auto services = [](const Model& m) {
+    // A service that its team takes over is not lost. What teams lose is judged by load::lost_team_names().
+    const auto services = [](const Model& m, bool with_teams) {
         std::set<std::string> all; // two halves are one
-        for (const Service& s : m.services) all.insert(s.name.to_string());
+        for (const Service& s : m.services)
+            if (with_teams || !s.from_api) all.insert(s.name.to_string());
         return all;
     };
     const auto zones = [](const Model& m) {
@@ -85,7 +87,8 @@ std::string loss_by(const Model& running, const Model& next) {
         for (const Zone& z : m.zones) all.insert(z.name.to_string());
         return all;
     };
-    if (auto text = loss(services(running), services(next), "services"); !text.empty()) return text;
+    if (auto text = loss(services(running, false), services(next, true), "services"); !text.empty())
+        return text;
     return loss(zones(running), zones(next), "zones");
 }
 

@@ -16,10 +16,17 @@ namespace {
 /// Applies one limit of a line. Returns what is wrong with it, or an empty string. The word is quoted only
 /// once it is known to be a limit, because it may be a misplaced token.
 std::string read_token_limit(const std::string& word, policies::Permissions& permissions) {
+    if (word.starts_with("team=")) {
+        if (!permissions.team.empty()) return "the team is given twice";
+        permissions.team = word.substr(word.find('=') + 1);
+        return permissions.team.empty() || word.find(',') != std::string::npos
+                   ? "team= needs the name of one team"
+                   : "";
+    }
     const bool of_commands = word == "read-only" || word.starts_with("commands=");
     if (!of_commands && !word.starts_with("services="))
         return "a line has the form NAME TOKEN, optionally followed by read-only, commands=A,B or "
-               "services=A,B";
+               "services=A,B, or team=NAME";
     auto& names = of_commands ? permissions.commands : permissions.services;
     if (names) return of_commands ? "the commands are limited twice" : "the services are limited twice";
     names.emplace();
@@ -42,9 +49,19 @@ std::string read_token_limit(const std::string& word, policies::Permissions& per
     return {};
 }
 
+std::string limit_to_team(policies::Permissions& permissions) {
+    const auto allowed = policies::team_permissions();
+    if (permissions.services) return "team= and services= exclude each other";
+    if (!permissions.commands) permissions.commands = allowed;
+    for (const std::string& command : *permissions.commands)
+        if (!allowed.contains(command)) return "the token of a team cannot have the permission " + command;
+    return {};
+}
+
 std::string read_token_limits(std::istream& words, policies::Permissions& permissions) {
     for (std::string word; words >> word;)
         if (std::string wrong = read_token_limit(word, permissions); !wrong.empty()) return wrong;
+    if (!permissions.team.empty()) return limit_to_team(permissions);
     if (permissions.commands && permissions.services)
         for (const std::string& command : *permissions.commands)
             if (!policies::is_of_services(command))
@@ -82,7 +99,8 @@ Tokens Tokens::read(const std::filesystem::path& file) {
                             : "a line has the form NAME TOKEN, with a blank between them");
         if (const std::string odd = invisible_in(*line); !odd.empty())
             throw wrong("the line has " + odd + ", which is invisible");
-        if (e.token.starts_with("commands=") || e.token.starts_with("services="))
+        if (e.token.starts_with("commands=") || e.token.starts_with("services=") ||
+            e.token.starts_with("team="))
             throw wrong("the token of " + e.name + " is missing before its limits");
         if (const std::string why = read_token_limits(words, e.permissions); !why.empty()) throw wrong(why);
         if (e.token.size() < shortest_token)

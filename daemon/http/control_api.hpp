@@ -12,6 +12,7 @@
 #include "daemon/http/routes.hpp"
 #include "daemon/kubernetes/kubernetes_clusters.hpp"
 #include "daemon/lifecycle/handover.hpp"
+#include "daemon/teams/team_store.hpp"
 #include "probes/push.hpp"
 #include "probes/worker.hpp"
 
@@ -23,8 +24,9 @@ inline constexpr Duration loading_timeout = 60s;
 /// Copies the optional `reason` of a request to `asker`. Returns the response if it is invalid.
 std::optional<HttpResponse> read_reason(const JsonValue& body, Asker& asker);
 
-/// /healthz, /readyz, /status, /v1/status and /v1/version.
-void add_status_routes(Routes& routes, NewestReport& reports, const Liveness& liveness, const About& about);
+/// /healthz, /readyz, /status, /v1/status and /v1/version. `also_awaited` has lines for /readyz.
+void add_status_routes(Routes& routes, NewestReport& reports, const Liveness& liveness, const About& about,
+                       std::function<std::string()> also_awaited = {});
 
 struct MetricSources {
     NewestReport& reports;
@@ -52,6 +54,14 @@ void add_command_routes(Routes& routes, ControlThread& control, OperatorRequests
 /// /v1/reload, /v1/upgrade and /v1/kubernetes-accept.
 void add_admin_routes(Routes& routes, ControlThread& control, Loader& loader, Handover& handover,
                       KubernetesClusters& kubernetes, Recorder& recorder);
+
+struct TeamRouteParts {
+    const TeamStore& store;
+    ControlThread& control;
+    const Controller& controller;
+};
+/// /v1/names and /v1/acme.
+void add_team_routes(Routes& routes, const TeamRouteParts& parts);
 
 /// /v1/test-page.
 void add_test_page_route(Routes& routes, ControlThread& control, Alerts& alerts, Recorder& recorder);

@@ -100,23 +100,25 @@ std::optional<std::string> RemoteControl::owner(const std::string& token) const 
 
 HttpResponse RemoteControl::answer(const HttpRequest& request) const {
     const auto all = tokens();
-    const auto who = all ? all->owner(request.bearer) : std::nullopt;
-    const auto permissions = who ? all->permissions(request.bearer) : policies::Permissions();
+    const RouteOptions& route = routes_.options(request);
+    const std::string& token = route.of_teams && request.bearer.empty() ? request.password : request.bearer;
+    const auto who = all ? all->owner(token) : std::nullopt;
+    const auto permissions = who ? all->permissions(token) : policies::Permissions();
     constexpr std::string_view api = "/v1/";
     const std::string denial = policies::route_denial(
         permissions, request.path.starts_with(api) ? request.path.substr(api.size()) : "");
     HttpResponse response;
-    if (routes_.options(request).own_token) {
+    if (route.own_token) {
         response = answer_(request, denial.empty() ? who.value_or("") : "");
     } else if (!who) {
-        response = error(401, request.bearer.empty()
-                                  ? "a token is needed: Authorization: Bearer TOKEN"
-                                  : "the token is not known. Check that it is listed in control.tokens");
-    } else if (request.reads()) {
+        response =
+            error(401, token.empty() ? "a token is needed: Authorization: Bearer TOKEN"
+                                     : "the token is not known. Check that it is listed in control.tokens");
+    } else if (request.reads() && !route.of_teams) {
         HttpRequest read = request; // a stream ends with its token
         read.still_may = [this, token = request.bearer] { return owner(token).has_value(); };
         response = answer_(read, *who);
-    } else if (!denial.empty()) {
+    } else if (!denial.empty() && !route.of_teams) {
         response = error(403, denial);
     } else {
         HttpRequest command = request;

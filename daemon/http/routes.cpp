@@ -59,13 +59,13 @@ HttpResponse Routes::answer(const HttpRequest& request, const std::string& who) 
         return error(
             405, api ? "only GET is allowed here. Send commands to the control socket or to remote control"
                      : "only GET is allowed");
-    if (request.anybody && route.options.own_token) return no_such_path();
+    if (request.anybody && (route.options.own_token || route.options.of_teams)) return no_such_path();
     // A misspelled parameter would otherwise be answered as if it had not been given.
     const auto& known = route.options.parameters;
     for (const auto& [key, value] : request.query) {
         if (!known.empty() && std::ranges::find(known, key) == known.end())
             return error(400, "there is no parameter " + load::with_nearest(key, known));
-        if (post && !route.options.own_token && is_command_option(key))
+        if (post && !route.options.own_token && !route.options.of_teams && is_command_option(key))
             return error(400,
                          "there is no parameter " + key + ". A command has its options in the JSON body");
     }

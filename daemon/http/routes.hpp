@@ -36,6 +36,9 @@ struct RouteOptions {
     /// The handler checks a token of its own. Asker::who is empty unless an operator asks.
     bool own_token = false;
     std::function<bool(const HttpRequest& head)> has_own_token{}; ///< decides whether `max_body` applies
+    /// A route of the teams: its handler checks the token's permissions, also for reads, and takes its
+    /// options from the query. The token may be a Basic password. http.listen does not serve it.
+    bool of_teams = false;
 };
 
 class Routes {

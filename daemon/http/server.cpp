@@ -140,14 +140,17 @@ MHD_Result send(MHD_Connection* connection, const HttpResponse& r) {
     if (!response) return MHD_NO;
     MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, r.type.c_str());
     for (const auto& [name, value] : always) MHD_add_response_header(response, name, value);
+    for (const auto& [name, value] : r.headers)
+        MHD_add_response_header(response, name.c_str(), value.c_str());
     if (r.more) // nginx would keep events until there are some kilobytes: ngx_http_proxy_module,
                 // proxy_buffering
         MHD_add_response_header(response, "X-Accel-Buffering", "no");
     if (r.status == MHD_HTTP_UNAUTHORIZED)
         MHD_add_response_header(response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
-    if (r.status == MHD_HTTP_SERVICE_UNAVAILABLE)
+    if (r.status == MHD_HTTP_SERVICE_UNAVAILABLE || r.status == MHD_HTTP_TOO_MANY_REQUESTS)
         MHD_add_response_header(response, MHD_HTTP_HEADER_RETRY_AFTER, "1");
-    if (r.status == MHD_HTTP_METHOD_NOT_ALLOWED) // where one is refused, it is not to read: RFC 9110, 15.5.6
+    // Where a method is refused, it is usually not one that reads: RFC 9110, 15.5.6.
+    if (r.status == MHD_HTTP_METHOD_NOT_ALLOWED && !r.headers.contains(MHD_HTTP_HEADER_ALLOW))
         MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, "GET, HEAD");
     const MHD_Result queued = MHD_queue_response(connection, static_cast<unsigned>(r.status), response);
     MHD_destroy_response(response);

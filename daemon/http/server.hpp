@@ -45,6 +45,7 @@ struct HttpResponse {
     std::function<std::string()> more{};
     std::shared_ptr<const std::string>
         shared{}; ///< a body that several are given; then `body` is not looked at
+    std::map<std::string, std::string> headers{}; ///< besides those that every response has
 };
 
 /// A certificate chain and its key, PEM. TLS 1.2 and 1.3 are spoken.

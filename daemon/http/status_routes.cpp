@@ -13,10 +13,10 @@ HttpResponse health(const Liveness& liveness) {
     return {503, "the control thread is stuck, so answers no longer change. Restart fairwayd\n", plain_text};
 }
 
-HttpResponse readiness(NewestReport& reports) {
+HttpResponse readiness(NewestReport& reports, const std::string& also_awaited) {
     const auto latest = reports.latest_for_strangers();
     if (!latest.report) return no_report();
-    const std::string undecided = awaited_answers(*latest.report);
+    const std::string undecided = also_awaited + awaited_answers(*latest.report);
     if (!undecided.empty()) return {503, undecided, plain_text};
     std::string text = "ready\n"; // and what ails this node itself, which goes on answering all the same
     for (const auto& a : latest.report->alarms)
@@ -26,10 +26,13 @@ HttpResponse readiness(NewestReport& reports) {
 
 }
 
-void add_status_routes(Routes& routes, NewestReport& reports, const Liveness& liveness, const About& about) {
+void add_status_routes(Routes& routes, NewestReport& reports, const Liveness& liveness, const About& about,
+                       std::function<std::string()> also_awaited) {
     const RouteOptions probe{.queue = RouteOptions::Queue::none, .monitoring = true};
     routes.add("/healthz", probe, [&](auto&, auto&) { return health(liveness); });
-    routes.add("/readyz", probe, [&](auto&, auto&) { return readiness(reports); });
+    routes.add("/readyz", probe, [&reports, more = std::move(also_awaited)](auto&, auto&) {
+        return readiness(reports, more ? more() : "");
+    });
     routes.add("/status", {}, [&](auto&, auto&) {
         const auto latest = reports.latest_for_strangers();
         return latest.report ? HttpResponse{.shared = reports.json(latest.report)} : no_report();

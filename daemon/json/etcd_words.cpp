@@ -38,7 +38,8 @@ std::string transaction(const std::vector<Put>& all) {
     Json compare = Json::array(), success = Json::array();
     for (const Put& p : all) {
         const std::string key = base64_encode(p.key);
-        compare.push_back({{"key", key}, {"target", "MOD"}, {"mod_revision", std::to_string(p.stood)}});
+        if (p.compares)
+            compare.push_back({{"key", key}, {"target", "MOD"}, {"mod_revision", std::to_string(p.stood)}});
         if (p.value.empty()) success.push_back({{"request_delete_range", {{"key", key}}}});
         else success.push_back({{"request_put", {{"key", key}, {"value", base64_encode(p.value)}}}});
     }

@@ -13,6 +13,7 @@ namespace fairway::daemon::etcd {
 struct Put {
     std::string key, value;  ///< without a value: delete it
     std::uint64_t stood = 0; ///< mod_revision that it must have; 0: it must not exist
+    bool compares = true;    ///< false: `stood` is ignored
 };
 struct KeyValue {
     std::string key, value;

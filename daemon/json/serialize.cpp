@@ -208,6 +208,7 @@ void write(JsonWriter& out, const ServiceReport& s, Now now) {
         .field("survives", s.survives)
         .field("designed_to_survive", s.designed)
         .field("group", s.group)
+        .field("team", s.team)
         .field("has_database", s.has_database)
         .field("diverging_since", s.diverging_since ? Json(to_string(*s.diverging_since)) : Json(nullptr))
         .field("last_fault", fault(s.fault))

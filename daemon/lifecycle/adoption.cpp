@@ -41,6 +41,7 @@ void Adoption::start(const Loaded& first) {
     }
     parts_.controller.start(first.other.empty() && !first.shrunk);
     parts_.kubernetes.configure(first.joining, false);
+    parts_.teams.served(first);
     parts_.alarms.data_files("");
     parts_.alarms.zone_keys(first.keys.losses);
     prove_good();
@@ -69,7 +70,8 @@ Loader::Callbacks Adoption::callbacks() {
             .requests_reviewed =
                 [this](const Diagnostics& warnings) {
                     parts_.loop.post([this, warnings] { parts_.kubernetes.requests_reviewed(warnings); });
-                }};
+                },
+            .pause_teams = [this](bool paused) { parts_.teams.pause(paused); }};
 }
 
 bool Adoption::in_control(std::function<void()> f) {
@@ -108,6 +110,7 @@ Discarded Adoption::reload(const Loaded& loaded, BoundModel bound, bool forced) 
     parts_.front.adopt(loaded);
     Discarded discarded = parts_.controller.reload(std::move(bound));
     parts_.zones.served(loaded);
+    parts_.teams.served(loaded);
     parts_.kubernetes.configure(loaded.joining, forced);
     parts_.alarms.data_files("");
     parts_.alarms.zone_keys(loaded.keys.losses);
@@ -133,6 +136,7 @@ void Adoption::updated(const Loaded& loaded, Loader::Update what) {
     if (what == data_files) log.write(Severity::info, "data-files-read", {});
     if (what == signatures) log.write(Severity::info, "signatures-renewed", {});
     parts_.zones.served(loaded);
+    parts_.teams.served(loaded);
     refused(what, "");
 }
 
@@ -140,6 +144,7 @@ void Adoption::updated(const Loaded& loaded, Loader::Update what) {
 void Adoption::refused(Loader::Update what, const std::string& why) {
     if (what == Loader::Update::joins) parts_.kubernetes.joined(why);
     if (what == Loader::Update::data_files) parts_.alarms.data_files(why);
+    if (what == Loader::Update::teams) parts_.teams.refused(why);
     if (what == Loader::Update::signatures) renewal_error_ = why;
 }
 

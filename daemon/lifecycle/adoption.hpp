@@ -14,6 +14,7 @@
 #include "daemon/log/log.hpp"
 #include "daemon/serving/dns_front.hpp"
 #include "daemon/store/learner.hpp"
+#include "daemon/teams/team_store.hpp"
 #include "daemon/zones/zone_versions.hpp"
 
 #include <string>
@@ -37,6 +38,7 @@ class Adoption {
         OwnAlarms& alarms;
         Recorder& recorder;
         Loader& loader;
+        TeamStore& teams;
     };
     explicit Adoption(Parts parts) : parts_(parts) {}
 

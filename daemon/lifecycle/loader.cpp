@@ -15,6 +15,7 @@
 #include "daemon/files/remote_files.hpp"
 #include "daemon/files/signed_zones.hpp"
 #include "daemon/json/migrations.hpp"
+#include "daemon/teams/team_files.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -101,7 +102,7 @@ void compile(Model model, const Before& before, Loaded& loaded) {
         loaded.names = build(model);
     }
     if (loaded.names->fixed->signing || loaded.serials || !loaded.joining->all().empty() ||
-        !model.unheard.empty())
+        !model.unheard.empty() || loaded.teams)
         loaded.zones = std::make_shared<const std::vector<Zone>>(model.zones);
     // The name table has the records. A reload that makes a service of a name reads them from the model
     // (L20), which is not worth a second copy of a large zone.
@@ -135,6 +136,13 @@ policies::KeyReview review_zone_keys(Model& model, const Before& before, const s
     if (!copy.empty()) review.known = known; // an older configuration says nothing about the present keys
     for (const auto& [zone, loss] : review.losses) problems.warning({model.file}, loss);
     return review;
+}
+
+/// Null, and `model` stays as it is, if its configuration has no teams.
+std::shared_ptr<const load::ServedTeams> add_teams(Model& model, const load::Source& source,
+                                                   const TeamCopies& copies) {
+    if (!source.teams()) return nullptr;
+    return std::make_shared<const load::ServedTeams>(load::add_team_names(model, source.teams(), copies));
 }
 
 /// A disk that cannot be written has its own alarm.
@@ -184,6 +192,9 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
     std::ranges::move(name_servers(*model), std::back_inserter(web->hosts));
     loaded.keys = review_zone_keys(*model, before, copy, problems);
     loaded.digests = std::make_shared<const policies::ZoneDigests>(policies::zone_digests(*model));
+    // After the digests, which must not depend on the moment of the load.
+    loaded.teams =
+        add_teams(*model, *loaded.source, first_team_copies(*model, before.teams ? &*before.teams : nullptr));
     if (starts) loaded.pending = dns::pending_at_start(*model);
     compile(std::move(*model), before, loaded);
     return loaded;
@@ -242,6 +253,7 @@ Before Loader::before() const {
     const auto& signing = configured_.names->fixed->signing;
     std::set<std::string> data_files;
     for (const std::string& path : configured_.source->data_files()) data_files.insert(load::absolute(path));
+    TeamCopies teams = team_copies();
     const std::lock_guard hold(mutex_);
     return {signing ? signing->signer : nullptr,
             configured_.serials,
@@ -251,7 +263,17 @@ Before Loader::before() const {
             heard_,
             configured_.keys.known,
             {},
-            last_good_copies(std::move(data_files))};
+            last_good_copies(std::move(data_files)),
+            std::move(teams)};
+}
+
+/// The newest copy of each team that is configured.
+TeamCopies Loader::team_copies() const {
+    TeamCopies copies = configured_.teams ? configured_.teams->copies : TeamCopies();
+    const std::scoped_lock hold(mutex_);
+    for (auto& [team, copy] : copies)
+        if (const auto newer = teams_.find(team); newer != teams_.end()) copy = newer->second;
+    return copies;
 }
 
 std::future<CommandResult> Loader::reload(Asker asker, bool forced) {
@@ -282,6 +304,7 @@ Prospect Loader::prospect_of(const Candidate& candidate) const {
     p.model = with_learned(loaded, learned_).model;
     p.restart = needs_restart(first_, *loaded.model);
     p.loses = loss_by(*configured_.model, *loaded.model);
+    if (p.loses.empty()) p.loses = load::lost_team_names(configured_.teams.get(), loaded.teams.get());
     for (const auto& [zone, loss] : loaded.keys.losses) p.key_losses.push_back(loss);
     p.keys = differences(*configured_.written, *loaded.written);
     p.names = changed_names(*configured_.names, *loaded.names);
@@ -289,7 +312,13 @@ Prospect Loader::prospect_of(const Candidate& candidate) const {
 }
 
 std::future<CommandResult> Loader::between(std::function<CommandResult()> deed) {
-    return queue_.submit(std::move(deed));
+    return queue_.submit([this, deed = std::move(deed)] {
+        if (callbacks_.pause_teams) callbacks_.pause_teams(true);
+        CommandResult result = deed();
+        is_replaced_ |= result.accepted;
+        if (callbacks_.pause_teams && !is_replaced_) callbacks_.pause_teams(false);
+        return result;
+    });
 }
 
 void Loader::post(Update what, std::function<void()> job) {
@@ -330,7 +359,10 @@ void Loader::join_now() {
     if (!joining && configured_.model->unheard.empty()) return;
     Model model = whole();
     Diagnostics problems;
+    if (configured_.teams) load::remove_team_names(model);
     if (joining) configured_.source->join(model, *joins, problems);
+    auto teams =
+        add_teams(model, *configured_.source, configured_.teams ? configured_.teams->copies : TeamCopies());
     if (heard)
         std::erase_if(model.unheard, [&](const UnheardSource& u) { return heard->contains(u.source); });
     if (callbacks_.requests_reviewed) callbacks_.requests_reviewed(problems);
@@ -341,7 +373,26 @@ void Loader::join_now() {
     if (std::ranges::equal(model.services, configured_.model->services, same) &&
         model.unheard == configured_.model->unheard)
         return callbacks_.refused(Update::joins, "");
-    if (!compile_again(std::move(model), Update::joins)) join(before().joins);
+    if (!compile_again(std::move(model), Update::joins, std::move(teams))) join(before().joins);
+}
+
+void Loader::serve_teams(TeamCopies copies) {
+    const std::scoped_lock hold(mutex_);
+    teams_ = std::move(copies);
+    if (!std::exchange(teams_wait_, true)) post(Update::teams, [this] { serve_teams_now(); });
+}
+
+void Loader::serve_teams_now() {
+    std::unique_lock hold(mutex_);
+    teams_wait_ = false;
+    hold.unlock();
+    const TeamCopies copies = team_copies();
+    if (!configured_.teams || copies == configured_.teams->copies) return;
+    Model model = whole();
+    load::remove_team_names(model);
+    auto teams = add_teams(model, *configured_.source, copies);
+    if (!compile_again(std::move(model), Update::teams, std::move(teams)))
+        post(Update::teams, [this] { serve_teams_now(); });
 }
 
 void Loader::review_data_files() {
@@ -444,8 +495,9 @@ Model Loader::whole() const {
     return model;
 }
 
-bool Loader::compile_again(Model model, Update what) {
+bool Loader::compile_again(Model model, Update what, std::shared_ptr<const load::ServedTeams> teams) {
     Loaded next = configured_;
+    if (teams) next.teams = std::move(teams);
     if (what == Update::signatures) next.pending = dns::pending_after(model, next.pending);
     compile(std::move(model), before(), next);
     save_serials(next);
@@ -509,6 +561,9 @@ CommandResult Loader::read_and_hand_over(bool forced) {
     // restart.
     if (forced) ServedCopies(first_.state.directory).release();
     else if (const auto loss = guard(*loaded.model); !loss.empty())
+        return refusal(loss, problems, ". To load the new one anyway: fairwayctl reload --force");
+    if (const auto loss = load::lost_team_names(configured_.teams.get(), loaded.teams.get());
+        !forced && !loss.empty())
         return refusal(loss, problems, ". To load the new one anyway: fairwayctl reload --force");
     if (const auto key = needs_restart(first_, *loaded.model); !key.empty())
         return refusal("a change of " + key + " needs a restart", problems);

@@ -8,6 +8,7 @@
 #include "config/diagnostics.hpp"
 #include "config/load/files.hpp"
 #include "config/load/load.hpp"
+#include "config/load/teams/overlay.hpp"
 #include "config/model.hpp"
 #include "config/web_settings.hpp"
 #include "daemon/base/asker.hpp"
@@ -60,6 +61,7 @@ struct Loaded {
     /// What the nodes of a cluster compare. Never null.
     std::shared_ptr<const policies::ZoneDigests> digests = std::make_shared<const policies::ZoneDigests>();
     CheckFileStamps check_files{}; ///< as they were at the load
+    std::shared_ptr<const load::ServedTeams> teams{}; ///< null: the configuration has none
 };
 
 /// What a configuration goes on with: signatures that were made, and serial numbers.
@@ -73,6 +75,7 @@ struct Before {
     std::optional<policies::SignedZones> signed_zones{}; ///< unset: the state directory has them
     policies::KeyLosses accepted_losses{};
     load::DataCopies data_copies{}; ///< unset: an unusable data file is an error, except at a start
+    std::optional<TeamCopies> teams{}; ///< unset at a start; the state directory has those that it lacks
 };
 
 /// Loads and compiles. Null model: `problems` says why. With a `copy` (daemon/files/served.hpp) the files are read
@@ -93,7 +96,7 @@ Model process_settings(const Model& model);
 
 class Loader {
   public:
-    enum class Update { joins, learned, data_files, signatures, serials };
+    enum class Update { joins, learned, data_files, signatures, serials, teams };
     /// All are called in the loader's thread.
     struct Callbacks {
         std::function<bool(const Loaded&, bool forced)> adopt; ///< waits; false: control did not answer
@@ -107,6 +110,8 @@ class Loader {
         std::function<std::string()> withheld = {};
         /// After each join(): the warnings about the requests; may be unset.
         std::function<void(const Diagnostics&)> requests_reviewed = {};
+        /// Before a job of between(), and with false after one that has failed; may be unset.
+        std::function<void(bool)> pause_teams = {};
     };
     using Joins = std::shared_ptr<const std::vector<Join>>;
 
@@ -118,11 +123,12 @@ class Loader {
     std::future<policies::CommandResult> reload(Asker asker, bool forced = false);
     std::future<Prospect> look_at(Candidate candidate); ///< what it would change; any thread
     std::future<CheckFileStamps> check_files();         ///< of the configuration in force; any thread
-    /// Something else that no reload may come between; any thread.
+    /// An upgrade, which no reload and no write of a team may come between; any thread.
     std::future<policies::CommandResult> between(std::function<policies::CommandResult()> deed);
     void note(Joins joins); ///< any thread: later reloads use these requests
     void join(Joins joins, HeardSources heard); ///< any thread: as join(), and these sources have been heard
     void join(Joins joins); ///< any thread: as note(), and the services in force get them
+    void serve_teams(TeamCopies copies); ///< any thread: the answers and later reloads use them
     void review_data_files(); ///< reads those that were replaced; any thread, every few seconds
     void watch_files(); ///< any thread: from now on review_files() reloads after a change
     void stop_watching() { watching_ = false; } ///< any thread; also stops a review that is queued
@@ -138,12 +144,14 @@ class Loader {
     policies::CommandResult read_and_hand_over(bool forced);
     void post(Update what, std::function<void()> job);
     void join_now();
+    void serve_teams_now();
+    TeamCopies team_copies() const;
     void read_data_files();
     void keep_data_files() const;
     void renew_now();
     void store_signed_zones() const;
     std::string guard(const Model& next);
-    bool compile_again(Model model, Update what);
+    bool compile_again(Model model, Update what, std::shared_ptr<const load::ServedTeams> teams = nullptr);
     bool hand_over(Loaded next, Update what);
     Model whole() const;
     Before before() const;
@@ -153,6 +161,7 @@ class Loader {
     Loaded configured_;
     policies::Learned learned_;
     Callbacks callbacks_;
+    bool is_replaced_ = false; ///< an upgrade has succeeded
     std::map<std::string, load::FileStamp> seen_data_files_; ///< at the previous review
     std::optional<FileWatch> watch_; ///< of the last load, accepted or not; unset: files are not watched
     std::atomic<bool> watching_ = false, review_waits_ = false, renewal_waits_ = false;
@@ -160,6 +169,8 @@ class Loader {
     Joins joins_;             ///< under the mutex
     std::optional<HeardSources> heard_; ///< under the mutex
     bool join_waits_ = false; ///< under the mutex
+    TeamCopies teams_;         ///< under the mutex
+    bool teams_wait_ = false;  ///< under the mutex
     WorkQueue queue_{"loader"};
 };
 

@@ -93,6 +93,8 @@ std::string Metrics::text(const Report& report, const Vitals& vitals, Duration a
     using namespace exposition;
     using exposition::Family;
     exposition::Page page;
+    for (const auto& s : report.services)
+        if (!s.team.empty()) page.teams.emplace(s.name, s.team);
     daemon_itself(page, report, age);
     incident_pages(page, report);
     process(page);

@@ -5,6 +5,7 @@
 #include "daemon/metrics/metrics.hpp"
 
 #include <algorithm>
+#include <map>
 #include <new>
 #include <prometheus/text_serializer.h>
 
@@ -29,6 +30,7 @@ inline std::string label(std::string_view words) {
 struct Page {
     std::string text;
     bool whole = true;
+    std::map<std::string_view, std::string_view> teams{}; ///< by service; its series get the label `team`
 };
 
 /// One family as it is filled. Adds itself to the page when it is complete, unless it has no series.
@@ -53,6 +55,7 @@ class Family {
         add(std::move(m));
     }
     void add(ClientMetric collected) {
+        if (!page_.teams.empty()) add_team(collected.label);
         some_[0].metric.push_back(std::move(collected));
         if (some_[0].metric.size() >= at_a_time) write();
     }
@@ -60,6 +63,12 @@ class Family {
   private:
     /// As objects, the series of thousands of targets would take ten times their text.
     static constexpr std::size_t at_a_time = 64;
+
+    void add_team(std::vector<ClientMetric::Label>& labels) const {
+        const auto service = std::ranges::find(labels, "service", &ClientMetric::Label::name);
+        const auto team = service == labels.end() ? page_.teams.end() : page_.teams.find(service->value);
+        if (team != page_.teams.end()) labels.push_back({"team", std::string(team->second)});
+    }
 
     void write() {
         if (some_[0].metric.empty()) return;

@@ -156,6 +156,7 @@ bool Serials::needs_new_serial(const Zone& zone) {
 std::string Serials::why_withheld(const Model& model, const Zone& zone, const std::string& unknown) const {
     if (zone.keys.empty() && !zone.key_fault.empty()) return "it cannot be signed: " + zone.key_fault;
     if (zone.transfer.deferred) return "it is being signed";
+    if (!zone.awaited_team.empty()) return "this node lacks names of the team " + zone.awaited_team;
     if (awaits_cluster_) return "this node is catching up with its cluster";
     if (const auto c = candidates_.find(zone.name);
         c != candidates_.end() && !c->second.verdict.withheld.empty())

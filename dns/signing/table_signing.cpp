@@ -46,10 +46,10 @@ std::vector<std::uint8_t> as_records(const Endpoint& e, Family family) {
     return records;
 }
 
-/// Whether a Kubernetes cluster that has not been heard yet may provide a name between the two. A resolver
-/// that caches such an NSEC record denies the name without asking (RFC 8198).
+/// Whether a Kubernetes cluster that has not been heard yet, or a team, may provide a name between the two. A
+/// resolver that caches such an NSEC record denies the name without asking (RFC 8198).
 bool covers_unheard(const Model& model, std::uint32_t zone, Bytes owner, Bytes next) {
-    if (model.unheard.empty()) return false;
+    if (model.unheard.empty() && model.unknown_names.empty()) return false;
     const OrderKey from(owner), to(next), apex(model.zones[zone].name.wire());
     const auto in_gap = [&](const Name& name) {
         const OrderKey key(name.wire());
@@ -59,9 +59,11 @@ bool covers_unheard(const Model& model, std::uint32_t zone, Bytes owner, Bytes n
     const auto overlaps = [&](const Name& domain) {
         return in_gap(domain) || from.view().starts_with(OrderKey(domain.wire()).view());
     };
-    return std::ranges::any_of(model.unheard, [&](const UnheardSource& source) {
+    const auto may_provide = [&](const UnheardSource& source) {
         return std::ranges::any_of(source.names, in_gap) || std::ranges::any_of(source.domains, overlaps);
-    });
+    };
+    return std::ranges::any_of(model.unheard, may_provide) ||
+           std::ranges::any_of(model.unknown_names, may_provide);
 }
 
 } // namespace

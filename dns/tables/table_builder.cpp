@@ -97,6 +97,7 @@ NameTable TableBuilder::build() {
     lay_out();
     for (const UnheardSource& source : model_.unheard)
         if (!source.names.empty() || !source.domains.empty()) table_.unheard_.push_back(source);
+    table_.unheard_.insert(table_.unheard_.end(), model_.unknown_names.begin(), model_.unknown_names.end());
     return std::move(table_);
 }
 

@@ -20,6 +20,7 @@ GUIDES = {
     "getting-started": "check-delegation help",
     "dnssec": "key",
     "kubernetes": "kubernetes",
+    "teams": "apply names",
 }
 
 UNUSED_OPTIONS = """\

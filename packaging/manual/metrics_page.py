@@ -37,6 +37,7 @@ curl http://127.0.0.1:9553/metrics
 * A metric without series is omitted. For example, `fairway_secondary_lag_seconds` appears only if a zone has secondaries.
 * A metric that is "1 for the current state" has no series for the other states.
 * A label that does not apply is empty or omitted.
+* A series with the label `service` also has `team` if a [team](teams.md) owns that name.
 * Counters and histograms continue through `fairwayctl upgrade`, and begin at zero after a restart.
 
 The Grafana dashboard is `/usr/share/fairway/fairway-dashboard.json`.

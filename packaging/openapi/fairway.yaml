@@ -18,6 +18,7 @@ tags:
   - {name: reports, description: "on the control socket and at control.listen"}
   - {name: write, description: "on the control socket and at control.listen"}
   - {name: external-dns, description: "the webhook provider of ExternalDNS: like write, and also with the token of a datacenter"}
+  - {name: teams, description: "the names of teams: like write, also for reads. The token may be the password of Basic authentication"}
 paths:
   /:
     get: {tags: [page], summary: The status page, parameters: [{name: find, in: query, schema: {type: string}}, {name: page, in: query, schema: {type: integer}}], responses: {"200": {$ref: "#/components/responses/Page"}}}
@@ -415,6 +416,60 @@ paths:
       parameters: [{$ref: "#/components/parameters/Datacenter"}]
       requestBody: {content: {application/external.dns.webhook+json;version=1: {schema: {$ref: "#/components/schemas/DnsRecords"}}}}
       responses: {"200": {$ref: "#/components/responses/DnsRecords"}, "400": {$ref: "#/components/responses/Error"}, "401": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "406": {$ref: "#/components/responses/Error"}, "413": {$ref: "#/components/responses/Error"}, "415": {$ref: "#/components/responses/Error"}, "503": {$ref: "#/components/responses/Error"}}
+  /v1/names:
+    get:
+      tags: [teams]
+      summary: The names of a team
+      parameters: [{$ref: "#/components/parameters/Team"}]
+      responses: {"200": {description: the result, content: {application/json: {schema: {$ref: "#/components/schemas/TeamNames"}}}}, default: {$ref: "#/components/responses/TeamRefused"}}
+    post:
+      tags: [teams]
+      summary: "Write several names: all of them, or none"
+      parameters: [{$ref: "#/components/parameters/Team"}, {$ref: "#/components/parameters/DryRun"}, {$ref: "#/components/parameters/Force"}, {$ref: "#/components/parameters/Reason"}, {$ref: "#/components/parameters/Prune"}, {$ref: "#/components/parameters/HandOver"}]
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [names], properties: {names: {type: object, additionalProperties: {$ref: "#/components/schemas/TeamName"}}}}}}}
+      responses: {"200": {$ref: "#/components/responses/TeamWritten"}, default: {$ref: "#/components/responses/TeamRefused"}}
+  /v1/names/{name}:
+    get:
+      tags: [teams]
+      summary: The body that was written for a name
+      parameters: [{$ref: "#/components/parameters/Name"}, {$ref: "#/components/parameters/Team"}]
+      responses: {"200": {description: the result, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/TeamName"}}}}, default: {$ref: "#/components/responses/TeamRefused"}}
+    put:
+      tags: [teams]
+      summary: Create or replace a name
+      parameters: [{$ref: "#/components/parameters/Name"}, {$ref: "#/components/parameters/Team"}, {$ref: "#/components/parameters/DryRun"}, {$ref: "#/components/parameters/Force"}, {$ref: "#/components/parameters/Reason"}, {$ref: "#/components/parameters/HandOver"}, {$ref: "#/components/parameters/IfMatch"}, {$ref: "#/components/parameters/IfNoneMatch"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/TeamName"}}}}
+      responses: {"200": {$ref: "#/components/responses/TeamWritten"}, default: {$ref: "#/components/responses/TeamRefused"}}
+    delete:
+      tags: [teams]
+      summary: Delete a name with its registered addresses
+      parameters: [{$ref: "#/components/parameters/Name"}, {$ref: "#/components/parameters/Team"}, {$ref: "#/components/parameters/DryRun"}, {$ref: "#/components/parameters/Force"}, {$ref: "#/components/parameters/Reason"}, {$ref: "#/components/parameters/IfMatch"}]
+      responses: {"200": {$ref: "#/components/responses/TeamWritten"}, default: {$ref: "#/components/responses/TeamRefused"}}
+  /v1/names/{name}/addresses/{address}:
+    put:
+      tags: [teams]
+      summary: Register a server in a service
+      parameters: [{$ref: "#/components/parameters/Name"}, {$ref: "#/components/parameters/Address"}, {$ref: "#/components/parameters/Team"}, {$ref: "#/components/parameters/DryRun"}, {$ref: "#/components/parameters/Force"}, {$ref: "#/components/parameters/Reason"}]
+      responses: {"200": {$ref: "#/components/responses/TeamWritten"}, default: {$ref: "#/components/responses/TeamRefused"}}
+    delete:
+      tags: [teams]
+      summary: Remove a registered server
+      parameters: [{$ref: "#/components/parameters/Name"}, {$ref: "#/components/parameters/Address"}, {$ref: "#/components/parameters/Team"}, {$ref: "#/components/parameters/DryRun"}, {$ref: "#/components/parameters/Force"}, {$ref: "#/components/parameters/Reason"}]
+      responses: {"200": {$ref: "#/components/responses/TeamWritten"}, default: {$ref: "#/components/responses/TeamRefused"}}
+  /v1/acme/present:
+    post:
+      tags: [teams]
+      summary: Add the TXT value of an ACME challenge
+      parameters: [{$ref: "#/components/parameters/Team"}, {$ref: "#/components/parameters/DryRun"}, {$ref: "#/components/parameters/Force"}, {$ref: "#/components/parameters/Reason"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Challenge"}}}}
+      responses: {"200": {$ref: "#/components/responses/TeamWritten"}, default: {$ref: "#/components/responses/TeamRefused"}}
+  /v1/acme/cleanup:
+    post:
+      tags: [teams]
+      summary: Remove the TXT value of an ACME challenge
+      parameters: [{$ref: "#/components/parameters/Team"}, {$ref: "#/components/parameters/DryRun"}, {$ref: "#/components/parameters/Force"}, {$ref: "#/components/parameters/Reason"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Challenge"}}}}
+      responses: {"200": {$ref: "#/components/responses/TeamWritten"}, default: {$ref: "#/components/responses/TeamRefused"}}
 components:
   securitySchemes:
     token: {type: http, scheme: bearer, description: "at control.listen; the control socket needs none. A command that a limited token does not permit gets status 403"}
@@ -427,7 +482,27 @@ components:
         restart. The status is 422 if the key was used for another request, and 409 while the first request is in progress.
       schema: {type: string, maxLength: 200}
     Datacenter: {name: datacenter, in: path, required: true, schema: {type: string}, example: east}
+    Name: {name: name, in: path, required: true, schema: {type: string}, example: www.shop.gtm.example.com}
+    Address: {name: address, in: path, required: true, schema: {type: string}, example: 192.0.2.10}
+    Team: {name: team, in: query, schema: {type: string}, description: "the default is the team of the token, or else that of the name"}
+    DryRun: {name: dry_run, in: query, schema: {type: boolean}, description: "validate and probe, but store nothing"}
+    Force: {name: force, in: query, schema: {type: boolean}, description: "skip the probes, and allow the loss of a service's last address or of more than half of the names"}
+    Reason: {name: reason, in: query, schema: {type: string, maxLength: 1000}, description: shown in the history}
+    Prune: {name: prune, in: query, schema: {type: boolean}, description: "delete the team's other names"}
+    HandOver: {name: hand_over, in: query, schema: {type: boolean}, description: "for operators: store a name that the configuration files still have"}
+    IfMatch: {name: If-Match, in: header, schema: {type: string}, description: "the `ETag` that the name must have"}
+    IfNoneMatch: {name: If-None-Match, in: header, schema: {type: string}, description: "`*`: the name must not exist"}
   responses:
+    TeamWritten:
+      description: stored and served, unless it is a dry run
+      headers: {Fairway-Pending: {schema: {type: string}, description: "the same as `pending`; absent if that is empty"}}
+      content: {application/json: {schema: {$ref: "#/components/schemas/TeamWritten"}}}
+    TeamRefused:
+      description: |
+        400: invalid. 403: not granted to the token or the team. 404: there is no such name. 409: the files have the name, the service is
+        frozen, a limit is reached, or a working endpoint would fail. 412: a precondition does not hold. 413: too large. 429: too many
+        requests. 503: try again. Only after a 503 may a write have been stored.
+      content: {application/json: {schema: {$ref: "#/components/schemas/TeamRefused"}}}
     DnsRecords: {description: records, content: {application/external.dns.webhook+json;version=1: {schema: {$ref: "#/components/schemas/DnsRecords"}}}}
     Page: {description: HTML, content: {text/html: {}}}
     Text: {description: plain text, content: {text/plain: {}}}
@@ -436,6 +511,51 @@ components:
     Refused: {description: refused in the current state; `message` has the reason, content: {application/json: {schema: {$ref: "#/components/schemas/Result"}}}}
     Error: {description: "the request is invalid, unauthorized, names an unknown object, or timed out", content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
   schemas:
+    TeamName:
+      type: object
+      properties:
+        service: {type: object, additionalProperties: true, description: "the keys of `services.*` that docs/teams.md allows"}
+        records: {type: array, items: {type: string, example: 300 MX 10 mail.example.com.}}
+    TeamNames:
+      type: object
+      required: [team, generation, names, addresses, left_out]
+      properties:
+        team: {type: string}
+        generation: {type: integer, description: grows with each write of the team}
+        names: {type: object, additionalProperties: {$ref: "#/components/schemas/TeamName"}}
+        addresses: {type: object, description: "the registered servers, by name", additionalProperties: {type: array, items: {type: string}}}
+        left_out: {type: object, description: "why this name server does not serve a stored name or address", additionalProperties: {type: string}}
+    TeamProblem:
+      type: object
+      required: [name, pointer, message]
+      properties: {name: {type: string}, pointer: {type: string, description: a JSON pointer into the request}, message: {type: string}}
+    TeamRefused:
+      type: object
+      required: [error]
+      properties: {error: {type: string}, problems: {type: array, maxItems: 200, items: {$ref: "#/components/schemas/TeamProblem"}}}
+    TeamWritten:
+      type: object
+      required: [generation, dry_run, changes, warnings, pending]
+      properties:
+        generation: {type: integer}
+        dry_run: {type: boolean}
+        changes:
+          type: array
+          items:
+            type: object
+            required: [name, change, keys]
+            properties:
+              name: {type: string}
+              change: {type: string, enum: [created, changed, deleted]}
+              keys:
+                type: array
+                items: {type: object, properties: {key: {type: string}, before: {type: string, nullable: true}, after: {type: string, nullable: true}}}
+        warnings: {type: array, maxItems: 200, items: {$ref: "#/components/schemas/TeamProblem"}}
+        pending: {type: array, items: {type: string}, description: the nodes that have not confirmed that they serve the write}
+    Challenge:
+      type: object
+      required: [fqdn, value]
+      properties: {fqdn: {type: string, example: _acme-challenge.www.shop.gtm.example.com.}, value: {type: string}}
     DnsRecords:
       type: array
       nullable: true
@@ -709,6 +829,7 @@ components:
         failing: {type: boolean, description: its checks show that its clients are failing}
         incident: {type: string, description: the incident of its worst alarm; empty without an alarm}
         state_since: {type: string, nullable: true, description: "when its current state began, which may differ from `since`; null while it is healthy"}
+        team: {type: string, description: the team that owns its name; empty if none does}
         has_database: {type: boolean, description: "the service has a `stateful` check; without one, `stateful` of its endpoints is always `ready`"}
         automatic_failover:
           type: object

@@ -258,6 +258,13 @@ std::span<const AlarmKind> alarm_kinds() {
     {A::kubernetes_joins, "kubernetes_joins", warning, {},
      "Kubernetes objects cannot join or leave services.",
      "Fix the cause that the alarm names."},
+    {A::team_names, "team_names", warning, {},
+     "A name that a team has stored is not served, because the files have it or it is no longer valid. Or this node"
+     " cannot save its copy, or has set aside one that had diverged from etcd.",
+     "Correct the configuration, or have the team correct or delete the name."},
+    {A::team_copy, "team_copy", critical, {},
+     "This node lacks names of a team. It answers SERVFAIL for them, and offers no transfer of their zone.",
+     "Restore the connection to etcd and to the other nodes, or the file that the alarm names."},
     {A::store, "store", critical, blocking,
      "The state or the history cannot be written. DNS works, but a restart would lose the last changes.",
      "Check the disk of the state directory.", {{C::store_failed}}, {{C::store_recovered}}},

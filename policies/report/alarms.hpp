@@ -26,7 +26,7 @@ enum class AlarmId : std::uint8_t {
     frozen, hold_window, drill, weights_overdue, weights_conflict,
     // This name server
     self_doubt, references_silent, own_fault, probes_delayed, configuration, configuration_copy, data_file, listen_address,
-    kubernetes_joins, store, state_gone, state_set_aside, descriptors, hook_helper, http_host, remote_control, remote_certificate,
+    kubernetes_joins, team_names, team_copy, store, state_gone, state_set_aside, descriptors, hook_helper, http_host, remote_control, remote_certificate,
     notifications, clock_wrong, clock_set, clock_doubt, signatures, zone_key,
     // Secondary name servers
     secondary_behind, secondary_unreachable, secondary_refuses, transfer_withheld,

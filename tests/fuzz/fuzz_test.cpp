@@ -78,11 +78,17 @@ TEST_CASE("any octets on a TCP connection: whole answers to whole queries, and a
 TEST_CASE("protocol parsers accept their seeds, and survive mutations of them") {
     using namespace fairway::fuzz;
     const std::pair<std::string, std::size_t (*)(std::string_view)> harnesses[] = {
-        {"cassandra", check_cassandra}, {"http", check_http},
-        {"kafka", check_kafka},         {"mongodb", check_mongodb},
-        {"mysql", check_mysql},         {"node", check_node},
-        {"proxy", check_proxy},         {"resp", check_resp},
-        {"json", check_json},           {"alertmanager", check_alertmanager}};
+        {"cassandra", check_cassandra},
+        {"http", check_http},
+        {"kafka", check_kafka},
+        {"mongodb", check_mongodb},
+        {"mysql", check_mysql},
+        {"node", check_node},
+        {"proxy", check_proxy},
+        {"resp", check_resp},
+        {"json", check_json},
+        {"alertmanager", check_alertmanager},
+        {"team", check_team}};
     for (const auto& [name, check] : harnesses) {
         for (const auto& entry : std::filesystem::directory_iterator(FUZZ_CORPUS "/" + name)) {
             const std::filesystem::path& file = entry.path();

@@ -13,6 +13,8 @@ parsers = {
   'node': ['daemon/cluster/messages.cpp', 'daemon/json/records.cpp', 'daemon/json/shared_records.cpp'],
   'proxy': ['dns/answers/introduction.cpp'],
   'resp': ['probes/checks/resp.cpp'],
+  'team': ['config/load/teams/allowed_keys.cpp', 'config/load/teams/binder.cpp', 'config/load/teams/endpoints.cpp',
+    'config/load/teams/json_tree.cpp', 'config/load/teams/records.cpp', 'daemon/teams/document_text.cpp'],
 }
 harnesses = []
 foreach name, sources : parsers
@@ -20,6 +22,7 @@ foreach name, sources : parsers
 endforeach
 
 test('fuzz', executable('fuzz_test', 'fuzz_test.cpp', 'tcp_stream.cpp', 'zone_text.cpp', harnesses, '../../daemon/alerts/delivery.cpp',
+  '../../daemon/teams/document_text.cpp',
   cpp_args: '-DFUZZ_CORPUS="' + meson.current_source_dir() / 'corpus' + '"',
   dependencies: [unit_dep, config_load_dep, dns_oracle_dep, controller_dep, probes_dep]),
   suite: 'unit', protocol: 'exitcode', timeout: 600)

@@ -20,6 +20,7 @@ std::size_t check_mysql(std::string_view input);
 std::size_t check_node(std::string_view input);
 std::size_t check_proxy(std::string_view input);
 std::size_t check_resp(std::string_view input);
+std::size_t check_team(std::string_view input);
 
 inline void require(bool holds, const char* property) {
     if (holds) return;

@@ -62,7 +62,8 @@ def _(world: World) -> None:
     commands = re.findall(r'\{"([a-z-]+)", "[a-z -]+", "([a-z-]+)",', (ROOT / "policies" / "commands.cpp").read_text())
     others = re.findall(r'\{"([a-z-]+)", "([a-z-]+)"\}', (ROOT / "policies" / "permissions.cpp").read_text())
     permissions = dict(commands + others)
-    del permissions["external-dns"]  # not in the table of commands
+    for route in ("external-dns", "names", "addresses", "acme"):  # not in the table of commands
+        del permissions[route]
     equal(dict(re.findall(r"^\| `POST /v1/(\S+)` \| `(\S+)` \|", API, re.M)), permissions, "permissions")
 
 

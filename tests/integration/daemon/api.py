@@ -109,7 +109,7 @@ def _(world):
     read = 0
     for path, operations in API["paths"].items():
         operation = operations.get("get")
-        if not operation or "external-dns" in operation["tags"]:  # external_dns.py asks those
+        if not operation or {"external-dns", "teams"} & set(operation["tags"]):  # external_dns.py and team_names.py ask those
             continue
         known = [resolved(p) for p in operation.get("parameters", [])]
         url = path
@@ -134,7 +134,7 @@ def _(world):
               "address": "", "share": "", "over": "10s", "weights": {"west": 1}}
     for path, operations in API["paths"].items():
         operation = operations.get("post")
-        if not operation or "external-dns" in operation["tags"]:
+        if not operation or {"external-dns", "teams"} & set(operation["tags"]):
             continue
         check(operation["tags"] == ["write"], path)
         url = re.sub(r"\{\w+\}", "says", path)

@@ -26,7 +26,7 @@ services:
 LIMITS = {"admin": "", "viewer": "read-only", "deploy": f"commands=weight services={WWW.upper()}.", "rum": "commands=latency",
           "team": f"services={WWW},{CART}"}
 POSTS = [path for path, methods in yaml.safe_load((ROOT / "packaging/openapi/fairway.yaml").read_text())["paths"].items()
-         if "post" in methods and "{" not in path]
+         if "post" in methods and "{" not in path and methods["post"]["tags"] != ["teams"]]  # team_guards.py has those of teams
 
 
 def token_of(name: str) -> str:

@@ -278,3 +278,7 @@ TEST_CASE("an unreadable document or switch is skipped, and the rest of its mess
     CHECK(said.records.documents.size() == 1);
     CHECK(said.records.latches.at(0).refutes);
 }
+
+TEST_CASE("the bytes of the reports about teams") {
+    check_bytes(TeamReports{{{"a", {true, 300, 7, 299, 2}}}}, "0c01016101ac020700000000000000ab0202");
+}

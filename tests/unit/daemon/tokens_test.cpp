@@ -79,3 +79,15 @@ TEST_CASE("a line with any limit is refused or permits less than everything") {
     }
     CHECK(accepted > 100);
 }
+
+TEST_CASE("the token of a team has only the permissions of teams") {
+    const auto permissions = [](const std::string& limits) {
+        return Tokens::read(File("ci " + one + " " + limits + "\n").path).permissions(one);
+    };
+    CHECK(permissions("team=shop").team == "shop");
+    CHECK(permissions("team=shop").commands == fairway::policies::team_permissions());
+    CHECK(permissions("commands=acme team=shop").commands == fairway::policies::Permissions::Names{"acme"});
+    CHECK(permissions("team=shop read-only").commands == fairway::policies::Permissions::Names{});
+    for (const std::string limits : {"team=", "team=a,b", "team=a team=b", "team=a commands=reload", "team=a services=a.example.com"})
+        CHECK_MESSAGE(!File("ci " + one + " " + limits + "\n").refusal().empty(), limits);
+}
