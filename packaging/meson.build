@@ -50,6 +50,7 @@ install_data('debian/fairway.yaml', install_dir: get_option('datadir') / 'fairwa
 install_data('../README.md', '../CHANGELOG.md', '../SECURITY.md', '../ARCHITECTURE.md', '../CONTRIBUTING.md', install_dir: doc)
 install_subdir('examples', install_dir: doc)
 install_subdir('recipes', install_dir: doc)
+install_subdir('terraform', install_dir: get_option('datadir') / 'fairway')
 install_subdir('../docs', install_dir: doc)
 
 shared_hooks = ['shared.sh', 'cut_off.sh', 'on_machine.sh', 'remote_call.sh', 'read_settings.sh', 'jobs.sh', 'agents.sh', 'commands.sh',

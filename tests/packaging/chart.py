@@ -347,6 +347,7 @@ def _(world: World) -> None:
                            ({"image": {"digest": "latest"}}, "digest"),
                            ({"config": "dns: ["}, "not valid YAML"),
                            ({"config": {"dns": {}}}, "--set-file"),
+                           ({"replicaCount": 2, "files": {"a.yaml": "teams: {a: {names: [a.example.com]}}"}}, "only one pod would receive a write"),
                            ({"replicaCount": 2, "files": {"a.yaml": "services: {a: {hooks: {}}}"}}, "each pod would run them")):
         said = world.helm("template bad", values, succeeds=False)
         check(remedy in said, said)

@@ -21,6 +21,11 @@
     {{- fail (printf "replicaCount must be 1 with `%s`, because %s. Install one release for each name server" $key $why) -}}
   {{- end -}}
 {{- end -}}
+{{- range prepend (values .Values.files) .Values.config -}}
+  {{- if (fromYaml .).teams -}}
+    {{- fail "replicaCount must be 1 with `teams`, because only one pod would receive a write. Install one release for each name server, with `cluster.etcd`" -}}
+  {{- end -}}
+{{- end -}}
 {{- include "fairway.checkFollowers" . -}}
 {{- end -}}
 
