@@ -59,6 +59,7 @@ Report Controller::State::make_report(Report earlier) {
     for (ServiceIndex s = 0; s < r.services.size(); ++s) r.services[s].awaited = publisher.awaits_first(s);
     if (r.drill && drill_published) r.drill->published = *drill_published - r.drill->begun;
     review_alarms(r.alarms);
+    incidents.tracker().backdate(r);
     group_incidents(r);
     return r;
 }

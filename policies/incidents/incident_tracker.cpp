@@ -150,7 +150,7 @@ struct IncidentTracker::View {
 };
 
 IncidentTracker::IncidentTracker(std::vector<StoredIncident> open, Instant now)
-    : joined_(now), regrouped_(now) {
+    : started_(now), joined_(now), regrouped_(now) {
     for (StoredIncident& stored : open) {
         Entry e{.is = std::move(stored), .grown = now, .critical = now};
         remember(e, {.causes = e.is.causes, .urgent = e.is.paged, .site_down = is_whole_site(e.is)}, now);
@@ -480,6 +480,34 @@ void IncidentTracker::annotate(Report& report) const {
     const Switches switches(report);
     for (auto& [uid, view] : views) note_switches(ahead.open_.at(uid), &view, switches, report.at);
     ahead.list_pages(report, views);
+}
+
+void IncidentTracker::backdate(Report& report) const {
+    const Now now = report.at;
+    std::map<std::string_view, Instant> began;
+    for (const auto& [uid, e] : open_)
+        if (now.at(e.is.since) < started_) began.emplace(e.is.id, now.at(e.is.since));
+    if (began.empty()) return;
+    const auto is_first_verdict = [&](Instant t) {
+        return t >= started_ && t - started_ < AlarmBook::redetection;
+    };
+    std::map<std::pair<std::string_view, std::string_view>, Instant> endpoints;
+    for (MemberReport& m : report.members) {
+        const bool is_down = m.verdict == Readiness::unready;
+        if ((!is_down && m.requirements != Readiness::unready) || !is_first_verdict(m.failing_since))
+            continue;
+        auto found = began.find(incident_id(IncidentKind::check, m.check + "-" + m.target));
+        if (found == began.end() && is_down)
+            found = began.find(incident_id(IncidentKind::datacenter, m.datacenter));
+        if (found == began.end()) continue;
+        m.since = m.failing_since = m.first_failed = found->second;
+        for (const std::string& service : m.services) endpoints.try_emplace({service, m.datacenter}, m.since);
+    }
+    for (ServiceReport& s : report.services)
+        for (EndpointReport& e : s.endpoints)
+            if (const auto found = endpoints.find({s.name, e.datacenter});
+                found != endpoints.end() && !e.fit && !e.excluded)
+                e.since = std::min(e.since, found->second);
 }
 
 bool IncidentTracker::waits() const {

@@ -59,6 +59,9 @@ class IncidentTracker {
     /// Sets Incident::uid, Report::pages and Report::redetecting. A new cause gets the uid that the next step
     /// will give it.
     void annotate(Report& report) const;
+    /// After a long stop, all targets are judged anew. Those that fail at once, and whose incident is still
+    /// open, get back the time at which that began. Call it before the incidents of the report are grouped.
+    void backdate(Report& report) const;
     /// Whether time alone will change something soon, so that update() should be called again.
     bool waits() const;
     bool empty() const { return open_.empty() && heard_.events.empty(); }
@@ -133,6 +136,7 @@ class IncidentTracker {
     unsigned opened_ = 0;
 
     Membership membership_;
+    Instant started_;
     Instant joined_;    ///< the start, or the last step in which this node was apart from the majority
     Instant regrouped_; ///< when a node was last lost, or returned
     Changes heard_;     ///< what the news of other nodes have changed since the last step

@@ -84,10 +84,13 @@ std::vector<Incident> Grouping::all() {
         add_sentence(i.outcome, i.cautions);
         list.push_back(std::move(i));
     }
-    // A failure to deliver does not hide what could not be delivered.
+    // A failure to deliver does not hide what could not be delivered. Within a severity, a risk to data comes
+    // first, then a lost datacenter, and then failing clients.
     std::ranges::stable_sort(list, std::greater<>(), [](const Incident& i) {
         const bool trouble = !i.planned && i.severity > Severity::info;
-        return std::tuple(!i.planned, trouble && !i.of_delivery, i.severity);
+        const bool site_is_lost = i.kind == IncidentKind::datacenter && !i.ending;
+        return std::tuple(!i.planned, trouble && !i.of_delivery, i.severity, i.kind == IncidentKind::database,
+                          site_is_lost, !i.failing.empty());
     });
     return list;
 }
@@ -159,8 +162,10 @@ void Grouping::weigh(Standing& s, const Alarm& a) const {
     const std::pair is(a.planned ? 1 : 2 + static_cast<int>(severity), r_.at.mono - a.since);
     const bool of_state = is_of_state(a, r.state);
     s.state_known |= of_state;
-    // A freeze is no condition of the service, so any fault dates its state.
-    const bool dates_state = !a.planned || a.id == AlarmId::frozen;
+    // A freeze is no condition of the service, so any fault dates its state. A warning does not date
+    // `serving`.
+    const bool only_warns = r.state == ServiceStatus::serving && severity < Severity::critical;
+    const bool dates_state = (!a.planned || a.id == AlarmId::frozen) && !only_warns;
     if (of_state || (!s.state_known && dates_state && is > s.worst)) r.state_since = a.since;
     if (is <= s.worst) return;
     s.worst = is;

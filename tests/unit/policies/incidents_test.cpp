@@ -86,14 +86,13 @@ TEST_CASE("a service says how it stands: its worst alarm, and since when it is i
     const ServiceReport moved = reported(d).services.front();
     CHECK(moved.trouble == Severity::warning);
     CHECK(moved.incident == "datacenter-" + site_name(0));
-    REQUIRE(moved.state_since);
-    CHECK(*moved.state_since - fault < 10s);
+    CHECK_FALSE(moved.state_since); // It has not been serving only since the outage began.
     d.now_sees(site_name(1), Sight::refuse);
     d.beats(30);
     const ServiceReport down = reported(d).services.front();
     CHECK(down.impact == Impact::failing);
     CHECK(down.trouble == Severity::critical);
-    CHECK(*down.state_since - *moved.state_since >= 50s); // not when the first site failed
+    CHECK(*down.state_since - fault >= 50s); // not when the first site failed
 }
 
 TEST_CASE("before a primary is known, an outage is due to the site that has the clients") {
