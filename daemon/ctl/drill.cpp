@@ -1,5 +1,6 @@
 // drill: simulates the loss of a datacenter for a while. The datacenter keeps working.
 #include "daemon/ctl/command.hpp"
+#include "daemon/ctl/names.hpp"
 
 #include <cmath>
 #include <thread>
@@ -68,6 +69,7 @@ int status(Context& c) {
 int lose(Context& c) {
     if (c.text("datacenter").empty())
         return complain(c, "Name the datacenter whose loss you want to simulate.");
+    if (const int failed = complete_datacenter(c, "datacenter")) return failed;
     return post_command(c, "drill", {.handled = {"what"}});
 }
 

@@ -1,7 +1,9 @@
 #include "daemon/ctl/names.hpp"
 
+#include "config/encoding.hpp"
 #include "config/load/idna.hpp"
 #include "config/load/node.hpp"
+#include "config/text.hpp"
 #include "config/title.hpp"
 
 #include <algorithm>
@@ -10,8 +12,6 @@
 namespace fairway::ctl {
 
 namespace {
-
-std::string first_label(const std::string& name) { return name.substr(0, name.find('.')); }
 
 bool is_in(const std::vector<std::string>& list, const std::string& word) {
     return std::ranges::find(list, word) != list.end();
@@ -24,17 +24,43 @@ std::string nobody(const std::string& word, const Names& names) {
            load::with_nearest(word, known);
 }
 
-/// The services that a word may stand for: the one of this name, else all that begin with this label.
-std::vector<std::string> services_of(const std::string& word, const Names& names) {
+/// Whether `start` is the first label of the service, or more of them, as `status` prints a name without the
+/// ending that all have. Either may have the family of a half behind it.
+bool begins_name(const Title& start, const std::string& service) {
+    const auto title =
+        service.starts_with(start.name.to_string() + ".") ? Title::parse(service) : std::nullopt;
+    return title && (!start.family || start.family == title->family);
+}
+
+/// The services that a word may stand for: the one of this name, else all that begin with these labels.
+std::vector<std::string> services_of(const std::string& typed, const Names& names) {
     std::string why;
+    const std::string word(trimmed(typed));
     const std::string ascii = load::ascii_name(word, why).value_or(word); // as resolvers ask for it
     const auto title = Title::parse(ascii);
     const std::string whole = title ? title->to_string() : ascii;
     if (is_in(names.services, whole)) return {whole};
-    std::vector<std::string> all;
+    std::vector<std::string> all, begun;
     for (const std::string& s : names.services)
-        if (first_label(s) == whole || means(whole, s)) all.push_back(s);
-    return all;
+        if (means(whole, s)) all.push_back(s);
+        else if (title && begins_name(*title, s)) begun.push_back(s);
+    return all.empty() ? begun : all;
+}
+
+/// The datacenter that a word names, in any letter case. Empty: there is none.
+std::string datacenter_of(const std::string& typed, const Names& names) {
+    std::string word(trimmed(typed));
+    if (is_in(names.datacenters, word)) return word;
+    const auto found = std::ranges::find(names.datacenters, lower_case(word),
+                                         [](const std::string& d) { return lower_case(d); });
+    return found == names.datacenters.end() ? "" : *found;
+}
+
+/// This tells a shortened name from a whole one, without the cost of the status.
+bool is_outside_zones(Context& c, const std::string& word) {
+    const std::string name = word.substr(0, word.find(' '));
+    return c.client.get("/v1/explain?name=" + percent_encode(name)).body.at("wire").text("rcode") ==
+           "REFUSED";
 }
 
 } // namespace
@@ -53,12 +79,13 @@ Names::Names(const daemon::JsonValue& report) {
 
 std::optional<Meant> meant(Context& c, const std::string& word, const Names& names) {
     const std::vector<std::string> found = services_of(word, names);
-    const bool site = is_in(names.datacenters, word);
+    const std::string datacenter = datacenter_of(word, names);
+    const bool site = !datacenter.empty();
     if (found.empty() && !site) {
         c.terminal.error(nobody(word, names));
         return std::nullopt;
     }
-    if (found.empty()) return Meant{"", word};
+    if (found.empty()) return Meant{"", datacenter};
     if (found.size() == 1 && !site) return Meant{found.front(), ""};
     // Both halves of one service are meant by its name.
     const auto title = Title::parse(found.front());
@@ -75,7 +102,7 @@ std::optional<Meant> meant(Context& c, const std::string& word, const Names& nam
 }
 
 std::optional<std::string> service_meant(Context& c, const std::string& word, Names names) {
-    if (is_in(names.datacenters, word) && services_of(word, names).empty()) {
+    if (!datacenter_of(word, names).empty() && services_of(word, names).empty()) {
         c.terminal.error("`" + word +
                          "` is a datacenter, not a service. To list its services: fairwayctl status " + word);
         return std::nullopt;
@@ -86,21 +113,40 @@ std::optional<std::string> service_meant(Context& c, const std::string& word, Na
 }
 
 bool is_known(const std::string& word, const Names& names) {
-    return is_in(names.datacenters, word) || !services_of(word, names).empty();
+    return !datacenter_of(word, names).empty() || !services_of(word, names).empty();
+}
+
+int complete_datacenter(Context& c, const std::string& key) {
+    const std::string word(trimmed(c.text(key)));
+    if (word.empty()) return ok;
+    c.said[key] = word;
+    if (word == lower_case(word)) return ok; // The status is large, and nearly all names are in lower case.
+    daemon::JsonValue report;
+    if (const int failed = read_report(c, report, false)) return failed;
+    if (const std::string known = datacenter_of(word, Names(report)); !known.empty()) c.said[key] = known;
+    return ok;
 }
 
 int complete_service(Context& c, const std::string& key) {
-    const std::string word = c.text(key);
-    if (word.empty() || word.find('.') != word.npos) return ok; // the daemon knows whole names
+    for (const char* place : {"datacenter", "to"})
+        if (const int failed = complete_datacenter(c, place)) return failed;
+    const std::string word(trimmed(c.text(key)));
+    if (word.empty()) return ok;
+    c.said[key] = word;
+    const bool may_be_whole = word.find('.') != std::string::npos;
+    if (may_be_whole && !is_outside_zones(c, word)) return ok; // the daemon knows whole names
     daemon::JsonValue report;
     if (const int failed = read_report(c, report, false)) return failed;
-    const auto service = service_meant(c, word, Names(report));
+    const Names names(report);
+    if (may_be_whole && services_of(word, names).empty()) return ok;
+    const auto service = service_meant(c, word, names);
     if (!service) return bad_input;
     c.said[key] = *service;
     return ok;
 }
 
 int complete_scope(Context& c) {
+    if (const int failed = complete_datacenter(c, "where")) return failed;
     const std::string what = c.text("what"), where = c.text("where");
     if (what.empty()) return complete_service(c, "service");
     daemon::JsonValue report;

@@ -31,8 +31,12 @@ std::optional<std::string> service_meant(Context& c, const std::string& word, Na
 /// Is anything meant by the word, be it more than one thing?
 bool is_known(const std::string& word, const Names& names);
 
-/// Puts the whole name of a service in place of the first label that was typed under this key. Unless it
-/// returns `ok`, it has complained, and that is what to end with.
+/// Puts the configured spelling of a datacenter in place of what was typed under this key. Returns as the
+/// next.
+int complete_datacenter(Context& c, const std::string& key);
+
+/// Puts the whole name of a service in place of the first labels that were typed under this key, and
+/// completes `datacenter` and `to`. Unless it returns `ok`, it has complained, and that is what to end with.
 int complete_service(Context& c, const std::string& key);
 
 /// Puts `service` and `datacenter` in place of the words that were typed as `what` and `where`.
