@@ -82,8 +82,15 @@ TrafficLog::TrafficLog(Loop& loop, Storage& storage, Sources sources)
       sources_(std::move(sources)),
       timer_(loop.after(1s, [this] { tick(); })) {}
 
+void TrafficLog::changed() {
+    is_outdated_ = true;
+    changed_ = loop_.now().wall;
+}
+
+/// A change is dated by the last transition before it was seen.
 void TrafficLog::observe(const policies::Report& report) {
-    is_outdated_ = was_outdated_ = false;
+    const bool had_transition = std::exchange(is_outdated_, false);
+    was_outdated_ = false;
     const WallTime now = loop_.now().wall;
     const bool after_gap = now < awake_ || now - awake_ > longest_observed_pause;
     std::vector<SiteHealth> health = health_in(report);
@@ -99,7 +106,8 @@ void TrafficLog::observe(const policies::Report& report) {
         keys_ = std::move(keys);
     }
     health_ = std::move(health);
-    store(awake_ = now, after_gap);
+    awake_ = now;
+    store(had_transition && !after_gap ? std::min(std::max(changed_, stored_ + 1ms), now) : now, after_gap);
 }
 
 /// Ticks fall on the borders of the steps, so that answers are counted in their own step.

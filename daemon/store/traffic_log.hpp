@@ -23,7 +23,7 @@ class TrafficLog {
     TrafficLog& operator=(const TrafficLog&) = delete;
     ~TrafficLog() { flush(); }
 
-    void changed() { is_outdated_ = true; } ///< There has been a transition.
+    void changed(); ///< There has been a transition.
     void observe(const policies::Report& report);
     void flush(); ///< Stores a sample now.
 
@@ -38,7 +38,7 @@ class TrafficLog {
     std::vector<SiteHealth> health_;
     bool is_outdated_ = true;  ///< `health_` may have changed.
     bool was_outdated_ = true; ///< That was already so at the previous tick.
-    WallTime awake_{}, stored_{};
+    WallTime awake_{}, stored_{}, changed_{};
     std::shared_ptr<bool> fails_ = std::make_shared<bool>(); ///< The result of a write may arrive after us.
     Loop::HandlePtr timer_;
 };
