@@ -53,12 +53,26 @@ def _(lab: Lab) -> None:
     series = [f'fairway_service_state{{instance="ns1", service="{service}", state="any"}}' for service in STATES]
     series += [f'fairway_endpoint_state{{instance="ns1", service="{service}", datacenter="{datacenter}", state="{state}"}}'
                for service, states in STATES.items() for datacenter, state in zip(("east", "west"), states)]
-    queries = [*(query(FEWEST, services, {"{}": fewest}) for services, fewest in ((".*", 0), ("www", 0), ("shop|mail", 1), ("shop", 2))),
-               query(EACH, ".*", {f'{{instance="ns1", service="{service}"}}': states.count("fit") for service, states in STATES.items()})]
+    queries = [query(FEWEST, "shop", {"{}": 0}),
+               *(query(EACH, service, {f'{{instance="ns1", service="{service}"}}': states.count("fit")}) for service, states in STATES.items())]
     file = lab.directory / "test.yml"
     file.write_text(json.dumps({"tests": [{"interval": "1m", "input_series": [{"series": name, "values": "1"} for name in series], "promql_expr_test": queries}]}))
     result = subprocess.run(["promtool", "test", "rules", file], capture_output=True, text=True, timeout=120)
     check(result.returncode == 0, result.stdout + result.stderr)
+
+
+@story("it begins with the traffic and the outages of the datacenters, and its details are of one service")
+def _(lab: Lab) -> None:
+    first, second = sorted(PANELS.values(), key=lambda panel: panel["gridPos"]["y"])[:2]
+    equal((first["title"], second["title"]), ("Answers by datacenter", "Outages by datacenter"), "the first panels")
+    states = {"well": ("fit", "excluded"), "drained": ("excluded", "excluded"), "partly": ("fit", "unfit"), "lost": ("unfit", "unfit")}
+    series = {f'fairway_endpoint_state{{service="{n}", datacenter="{site}", state="{state}"}}': 1 for site, both in states.items() for n, state in enumerate(both)}
+    series |= {f'fairway_datacenter_down{{datacenter="{site}"}}': int(site in ("lost", "drained")) for site in states}
+    evaluate_in_cluster(lab, series, [query(second["id"], "", {f'{{datacenter="{site}"}}': value for value, site in enumerate(states)})])
+    service = next(variable for variable in DASHBOARD["templating"]["list"] if variable["name"] == "service")
+    equal((service["multi"], service["includeAll"]), (False, False), "several services can be selected")
+    equal({panel["title"] for panel in PANELS.values() if "$service" in str(panel["targets"])},
+          {"Traffic share", "Healthy datacenters", "Replication lag", "TTL"}, "the panels that the selection limits")
 
 
 @story("no count is 0 while no name server reports")
