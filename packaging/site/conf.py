@@ -56,11 +56,19 @@ def highlight_leniently(_app: Sphinx, page: nodes.document) -> None:
         block["force"] = True
 
 
+def plain_text(block: nodes.Element) -> str:
+    """MyST turns a line break into raw HTML and LaTeX, which `astext` would include."""
+    copy = block.deepcopy()
+    for raw in list(copy.findall(nodes.raw)):
+        raw.parent.replace(raw, nodes.Text(" "))
+    return " ".join(copy.astext().split())
+
+
 def text_of(section: nodes.section) -> str:
     """A line for each paragraph, table row and code block, without those of its subsections."""
     blocks = (node for child in section[1:] if not isinstance(child, nodes.section)
               for node in child.findall(lambda node: isinstance(node, (nodes.paragraph, nodes.row, nodes.literal_block))))
-    return "\n".join(" ".join(block.astext().split()) for block in blocks if not isinstance(block.parent, nodes.entry))
+    return "\n".join(plain_text(block) for block in blocks if not isinstance(block.parent, nodes.entry))
 
 
 def write_sections(app: Sphinx, error: Exception | None) -> None:

@@ -11,25 +11,33 @@ const stem = (word) => word.replace(/ies$/, "y").replace(/(?<=...)(?:ing|ed|al|(
 const termsOf = (text) => wordsOf(text).filter((word) => !STOP_WORDS.has(word)).map(stem);
 const occurrences = (terms, term) => terms.filter((other) => other === term || other.split(/[_-]/).map(stem).includes(term)).length;
 
-// BM25 with its usual constants, and a bonus for a term in a heading, and for the whole query as a phrase.
+// Puts the entry of an alarm first if the query is the message that it quotes. Words in capitals stand for names and times.
+function quoteBonus(section, wanted) {
+  const fixed = termsOf((section.text.match(/^Text: "(.*)"$/m)?.[1] ?? "").replace(/[A-Z]{3,}/g, ""));
+  const found = fixed.filter((term) => wanted.includes(term)).length;
+  return found >= 2 && found >= 0.8 * fixed.length ? 100 * found : 0;
+}
+
+// BM25 with its usual constants, and a bonus for a term in a heading or in the first sentence, and for the whole query as a phrase.
 function search(query) {
   const wanted = termsOf(query);
   const phrase = wanted.join(" ");
   const sections = SECTIONS.map((section) => {
     const title = termsOf(section.title), page = termsOf(section.page), text = [...title, ...termsOf(section.text)];
-    return { section, title, page, text, counts: wanted.map((term) => occurrences([...page, ...text], term)) };
+    const lead = termsOf(section.text.split(/[.:]\s/, 1)[0]);
+    return { section, title, page, lead, text, counts: wanted.map((term) => occurrences([...page, ...text], term)) };
   });
   const meanLength = sections.reduce((sum, { text }) => sum + text.length, 0) / sections.length;
   const rarity = wanted.map((_, i) => Math.log(1 + sections.length / (1 + sections.filter(({ counts }) => counts[i]).length)));
 
-  function score({ section, title, page, text, counts }) {
+  function score({ section, title, page, lead, text, counts }) {
     let sum = 0;
     wanted.forEach((term, i) => {
       const frequency = (2.2 * counts[i]) / (counts[i] + 1.2 * (0.25 + (0.75 * text.length) / meanLength));
-      sum += rarity[i] * (frequency + (title.includes(term) ? 1.5 : page.includes(term) ? 0.7 : 0));
+      sum += rarity[i] * (frequency + (title.includes(term) ? 1.5 : page.includes(term) || lead.includes(term) ? 0.7 : 0));
     });
     const share = counts.filter(Boolean).length / wanted.length;
-    return sum * share * (text.join(" ").includes(phrase) ? 1.3 : 1) * section.weight;
+    return sum * share * (text.join(" ").includes(phrase) ? 1.3 : 1) * section.weight + quoteBonus(section, wanted);
   }
   return sections.map((s) => [score(s), s.section]).filter(([value]) => value > 0).sort(([a], [b]) => b - a).map(([, section]) => section);
 }
