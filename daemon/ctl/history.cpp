@@ -98,7 +98,7 @@ void evidence(Context& c, const JsonValue& e) {
 std::vector<Cell> row(const JsonValue& e) {
     return {e.text("at"),
             {e.text("what"), colour(e)},
-            or_hyphen(e.text("service")),
+            or_hyphen(e.text("service")) + (e.text("team").empty() ? "" : " (team " + e.text("team") + ")"),
             or_hyphen(e.text("datacenter")),
             who(e),
             (e.flag("drill") && !e.at("result").is_null() ? "Drill: " : "") + story(e)};

@@ -143,7 +143,7 @@ std::optional<WallTime> parse_moment(std::string_view text, WallTime now) {
     return std::nullopt;
 }
 
-HttpResponse History::answer(const HttpRequest& request) {
+HttpResponse History::answer(const HttpRequest& request, const Teams& teams) {
     Parameters parameters(request.query);
     JournalQuery query = read_query(parameters, clock_());
     if (auto why = parameters.problem(); !why.empty()) return {400, error_json(why)};
@@ -154,7 +154,11 @@ HttpResponse History::answer(const HttpRequest& request) {
         const bool more = lines.size() > limit;
         if (more) lines.pop_back();
         Json entries = Json::array();
-        for (const auto& l : lines) entries.push_back(json(request.anybody ? for_strangers(l) : l));
+        for (const auto& l : lines) {
+            entries.push_back(json(request.anybody ? for_strangers(l) : l));
+            const auto team = teams.find(l.entry.service.substr(0, l.entry.service.find(' ')));
+            if (team != teams.end()) entries.back()["team"] = team->second;
+        }
         return {200, parts::dump({{"entries", std::move(entries)},
                                   {"next", more ? Json(lines.back().number) : Json(nullptr)}})};
     } catch (const std::runtime_error& e) {

@@ -23,11 +23,14 @@ class History {
     History(std::filesystem::path journal, Clock clock)
         : reader_(std::move(journal)), clock_(std::move(clock)) {}
 
+    using Teams = std::map<std::string, std::string>; ///< by the name of a service
+
     /// 400: not understood. 503: the journal cannot be read now.
-    HttpResponse answer(const HttpRequest& request);
+    HttpResponse answer(const HttpRequest& request, const Teams& teams = {});
 
     /// The newest entries, for pages. Throws std::runtime_error.
     std::vector<JournalLine> read(const JournalQuery& query) { return reader_.read(query); }
+    JournalReader& reader() { return reader_; }
     const std::filesystem::path& file() const { return reader_.file(); }
 
   private:

@@ -4,6 +4,7 @@
 #include "config/sentence.hpp"
 #include "daemon/page/status.hpp"
 #include "policies/incidents/incidents.hpp"
+#include "policies/report/alarms.hpp"
 
 #include <algorithm>
 
@@ -46,7 +47,8 @@ std::string decision(const Facts& f, const ServiceReport& s) {
            part("Do this first", stake.first.empty() ? "" : escape(as_sentence(stake.first))) +
            part(stake.first.empty() ? "To approve" : "Then approve",
                 stake.choices.empty() ? command(stake.command) : offers(stake.choices)) +
-           "</dl><p class=\"note\">Pending " + since(w.step_since, f.report.at.wall) + ".</p></article>";
+           "</dl><p class=\"note\">Pending " + since(w.step_since, f.report.at.wall) +
+           ". Alarm: " + alarm_link({.id = alarm_name(AlarmId::approval)}) + "</p></article>";
 }
 
 std::vector<std::string> decisions_shown(const Report& report) {

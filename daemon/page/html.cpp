@@ -77,25 +77,71 @@ std::string link(std::string_view to, std::string_view name) {
     return "<a href=\"/" + std::string(to) + "/" + percent_encode(name) + "\">" + escape(name) + "</a>";
 }
 
+std::string url(const std::string& path, const Parameters& parameters) {
+    std::string query;
+    for (const auto& [key, value] : parameters)
+        if (!value.empty())
+            query += (query.empty() ? "?" : "&amp;") + std::string(key) + "=" + percent_encode(value);
+    return path + query;
+}
+
+std::string option(std::string_view value, std::string_view title, const std::string& chosen) {
+    return "<option value=\"" + escape(value) + "\"" + (value == chosen ? " selected" : "") + ">" +
+           escape(title) + "</option>";
+}
+
+std::string choice(const std::string& name, const std::string& title, std::set<std::string> all,
+                   const std::string& chosen) {
+    constexpr std::size_t most = 100;
+    if (all.size() < 2 && chosen.empty()) return "";
+    if (!chosen.empty()) all.insert(chosen);
+    std::string control;
+    if (all.size() > most) {
+        control = "<input name=\"" + name + "\" value=\"" + escape(chosen) + "\">";
+    } else {
+        control = "<select name=\"" + name + "\">" + option("", "any", chosen);
+        for (const auto& one : all) control += option(one, one, chosen);
+        control += "</select>";
+    }
+    return "<label>" + title + control + "</label>";
+}
+
 std::string command(std::string_view text) {
     const std::string escaped = escape(text);
-    return "<span class=\"command\"><code>" + escaped +
+    std::string words;
+    for (std::size_t begin = 0; begin <= escaped.size();) {
+        const std::size_t end = std::min(escaped.find(' ', begin), escaped.size());
+        const std::string word = escaped.substr(begin, end - begin);
+        words += std::string(begin == 0 ? "" : " ") +
+                 (word.starts_with('-') ? "<span class=\"option\">" : "<span>") + word + "</span>";
+        begin = end + 1;
+    }
+    return "<span class=\"command\"><code>" + words +
            "</code><button type=\"button\" class=\"copy\" data-key=\"" + escaped + "\" aria-label=\"Copy " +
            escaped + "\">Copy</button></span>";
 }
 
 std::string message(const std::string& text) {
     const auto parts = split_trailing_command(text);
-    if (parts.command.empty()) return escape(text);
-    return escape(parts.prose) + " <code class=\"own-line\">" + escape(parts.command) + "</code>";
+    return parts.command.empty() ? escape(text) : escape(parts.prose) + " " + command(parts.command);
 }
 
 std::string offers(const std::vector<Offer>& all) {
     std::string html;
-    for (const Offer& o : all)
-        html += " " + escape(with_capital(o.condition)) + ": <code class=\"own-line\">" + escape(o.command) +
-                "</code>";
+    for (const Offer& o : all) html += " " + escape(with_capital(o.condition)) + ": " + command(o.command);
     return html;
+}
+
+std::string length(Duration d) {
+    const auto seconds = std::chrono::round<std::chrono::seconds>(std::max(d, Duration{}));
+    const auto two = [](std::int64_t large, const char* unit, std::int64_t small, const char* small_unit) {
+        return std::to_string(large) + unit + (small == 0 ? "" : " " + std::to_string(small) + small_unit);
+    };
+    if (seconds == 0s) return "under 1 s";
+    if (seconds < 1min) return std::to_string(seconds.count()) + " s";
+    if (seconds < 1h) return two(seconds / 1min, " min", seconds % 1min / 1s, " s");
+    if (seconds < 48h) return two(seconds / 1h, " h", seconds % 1h / 1min, " min");
+    return two(seconds / 24h, " d", seconds % 24h / 1h, " h");
 }
 
 std::string banner(Mood mood, std::string_view headline, std::string_view details) {
@@ -141,10 +187,10 @@ std::string share(double part) {
            std::to_string(std::lround(100 * part)) + "\" height=\"6\"/></svg>" + percents(part) + "</span>";
 }
 
-std::string note_of_more(std::size_t all, std::size_t shown, const std::string& command) {
+std::string note_of_more(std::size_t all, std::size_t shown, const std::string& lists_all) {
     if (all <= shown) return "";
     return "<p class=\"note\">and " + std::to_string(all - shown) +
-           " more. To list all: <code class=\"own-line\">" + command + "</code></p>";
+           " more. To list all: " + command(lists_all) + "</p>";
 }
 
 std::string Table::to_string(std::string_view if_empty) const {
@@ -180,29 +226,38 @@ std::string section(std::string_view id, std::string_view title, std::string_vie
 
 std::string document(const Frame& f, std::string_view main) {
     const std::string at = policies::when(f.at, f.at);
-    const std::string sign = f.mood > Mood::good ? std::string(of(f.mood, signs)) + " " : "";
-    return "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
+    // A report that is current is at most a second old.
+    const bool stale = f.age > 5s;
+    const std::string sign = stale ? "? " : f.mood > Mood::good ? std::string(of(f.mood, signs)) + " " : "";
+    return std::string("<!DOCTYPE html>\n<html lang=\"en\"") + (stale ? " class=\"stale\"" : "") +
+           "><head><meta charset=\"utf-8\">"
            "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">"
            "<meta name=\"color-scheme\" content=\"light dark\"><title>" +
-           sign + escape(f.tab.empty() ? f.title : f.tab) +
+           sign +
+           escape(stale           ? "No contact"
+                  : f.tab.empty() ? f.title
+                                  : f.tab) +
            " - Fairway</title><link id=\"icon\" rel=\"icon\" href=\"/icon.svg?state=" +
            std::string(of(f.mood, moods)) +
            "\" type=\"image/svg+xml\">"
            "<link rel=\"stylesheet\" href=\"/style.css\"><noscript><meta http-equiv=\"refresh\" "
            "content=\"15\"></noscript>"
-           "<script src=\"/live.js\" defer></script></head>\n<body><a class=\"skip\" href=\"#main\">Skip to "
+           "<script src=\"/live.js\" defer></script></head>\n<body>" +
+           (stale
+                ? R"(<p id="lost" class="lost" role="alert">The daemon has not responded since )" + at +
+                      ". This page is out of date. On the name server, run: " +
+                      command("systemctl status fairwayd") + "</p>"
+                : R"(<noscript><p class="lost overdue">This page could not be reloaded, and is out of date.</p></noscript>)") +
+           "<a class=\"skip\" href=\"#main\">Skip to "
            "content</a>"
            "<header class=\"top\"><a class=\"brand\" href=\"/\"><img src=\"/icon.svg\" alt=\"\">Fairway</a>" +
            nav(f) + "<p class=\"about\"><span>" + escape(f.node) +
-           "</span><span id=\"at\" data-live><time datetime=\"" + fairway::to_string(f.at) + "\">" +
+           "</span><span id=\"at\" data-live><time datetime=\"" + fairway::to_string(f.at) +
+           "\" data-age=\"" + std::to_string(f.age / 1ms) + "\">" +
            fairway::to_string(f.at).substr(0, 19).replace(10, 1, " ") +
            " UTC</time></span>"
-           "<span id=\"live\" role=\"status\">not live</span></p></header>\n<main id=\"main\">"
-           "<div id=\"stale\" data-live>" +
-           (f.stale ? "<p class=\"lost\" role=\"alert\">The daemon has not responded since " + at +
-                          ". This page is out of date.</p>"
-                    : "") +
-           "</div>" + std::string(main) +
+           "<span id=\"live\" role=\"status\">not live</span></p></header>\n<main id=\"main\">" +
+           std::string(main) +
            "</main>\n<p id=\"announcer\" class=\"unseen\" aria-live=\"polite\"></p><footer>DNS snapshot " +
            std::to_string(f.generation) +
            ". API: <a href=\"/v1/status\">status</a>, <a href=\"/v1/history\">history</a>, "

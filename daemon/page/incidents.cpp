@@ -23,7 +23,7 @@ std::string alarm_item(const Facts& f, const policies::Alarm& a) {
                               (a.service.empty() || a.datacenter.empty() ? "" : " in ") +
                               link("datacenter", a.datacenter);
     return "<li>" + (where.empty() ? "" : where + ": ") + escape(a.prose()) + offers(a.offers) + " <small>" +
-           ago(f.report.at.wall_at(a.since), f.report.at.wall) + "</small></li>";
+           alarm_link(a) + ", " + ago(f.report.at.wall_at(a.since), f.report.at.wall) + "</small></li>";
 }
 
 std::string folded(const Facts& f, const std::string& id, const std::vector<const policies::Alarm*>& alarms) {
@@ -72,6 +72,18 @@ std::string client_impact(const Report& r) {
     return is_certain ? "No clients are failing." : "No clients are known to be failing.";
 }
 
+/// The switch may be that of another service with the same database.
+bool is_approved(const Report& r, const ServiceReport& s) {
+    if (s.running) return !s.running->origin.is_automatic();
+    if (s.coming_failover) return false;
+    return s.approval_required || std::ranges::any_of(r.services, [&](const ServiceReport& other) {
+               const bool is_related =
+                   (!s.group.empty() && other.group == s.group) ||
+                   (s.followed && other.followed && other.followed->system == s.followed->system);
+               return is_related && other.running && !other.running->origin.is_automatic();
+           });
+}
+
 /// Whether the operator can leave the outage to Fairway. The result is empty if no failover waits or runs.
 std::string automatic_failovers(const Report& r) {
     std::vector<const ServiceReport*> running, coming;
@@ -83,10 +95,14 @@ std::string automatic_failovers(const Report& r) {
     const std::string to = first.coming_failover ? first.coming_failover->to
                            : first.running       ? first.running->to
                                                  : "";
-    const std::string what =
-        "An automatic failover" + (named.size() > 1 ? " of " + counted(named.size(), "service")
-                                   : to.empty()     ? ""
-                                                    : " to " + to);
+    const auto approved =
+        std::ranges::count_if(named, [&](const ServiceReport* s) { return is_approved(r, *s); });
+    const std::string kind = approved == 0                   ? "An automatic failover"
+                             : approved == std::ssize(named) ? "The approved failover"
+                                                             : "A failover";
+    const std::string what = kind + (named.size() > 1 ? " of " + counted(named.size(), "service")
+                                     : to.empty()     ? ""
+                                                      : " to " + to);
     if (first.coming_failover)
         return what + " starts at " + to_string(r.at.wall_at(first.coming_failover->starts)).substr(11, 8) +
                " UTC if this lasts.";
@@ -130,7 +146,7 @@ std::string incidents(const Facts& f) {
     }
     if (left > 0)
         items += "<li class=\"info\">and " + std::to_string(left) +
-                 " more. To list all: <code class=\"own-line\">fairwayctl status --wide</code></li>";
+                 " more. To list all: " + command("fairwayctl status --wide") + "</li>";
     return "<div id=\"incidents\" data-live>" +
            banner(mood_of(f.report), page_headline(f.report), begin + top) +
            (items.empty() ? "" : "<ul class=\"alarms\" aria-label=\"Incidents\">" + items + "</ul>") +

@@ -1,34 +1,65 @@
-// Makes the status page live: on an event of the daemon the same page is asked for again, and its live parts
-// replace those that are shown. The page is made by the daemon alone; nothing is made of text here.
+// Keeps the status page current: it requests the same page again and again, and replaces the live parts that have changed.
+//
+// It holds no connection open, because a browser has only six for all tabs. The page counts as current only for as long as the daemon's
+// own report is recent, so a request that never returns cannot leave it green.
 "use strict";
 
 (() => {
-  const QUIET = 1000;    // ms between two looks, however much happens
-  const REGULAR = 10000; // and without an event: shares and times go on by themselves
-  const state = document.getElementById("live");
+  const PAUSE = 3000;   // ms from a response to the next request
+  const TIMEOUT = 8000; // of a request
+  const STALE = 9000;   // the age of the report at which the page is out of date
+  const indicator = document.getElementById("live");
   const announcer = document.getElementById("announcer");
-  let due = null, last = 0, contact = new Date();
+  const root = document.documentElement;
+  const liveParts = (page) => [...page.querySelectorAll("[data-live]")];
+  const served = new Map(liveParts(document).map((part) => [part.id, part.outerHTML]));
+  let reportTime = null, confirmed = 0, timer = null, expiry = null, running = null;
 
-  document.documentElement.classList.add("scripted"); // shows what works with JavaScript alone
+  root.classList.add("scripted"); // shows what needs JavaScript
 
-  const show = (word, live) => {
-    state.textContent = word;
-    state.classList.toggle("on", live);
+  const commandBox = (text) => {
+    const box = Object.assign(document.createElement("span"), { className: "command" });
+    const button = Object.assign(document.createElement("button"), { type: "button", className: "copy", textContent: "Copy" });
+    button.dataset.key = text;
+    box.append(Object.assign(document.createElement("code"), { textContent: text }), button);
+    return box;
   };
 
-  // What is shown without the daemon is old, and has to look so.
-  const lose = () => {
-    show("unreachable", false);
+  const markStale = () => {
     if (document.getElementById("lost")) return;
-    const banner = document.createElement("p");
-    banner.id = "lost";
-    banner.className = "lost";
+    root.classList.add("stale");
+    indicator.textContent = "out of date";
+    indicator.classList.remove("on");
+    const banner = Object.assign(document.createElement("p"), { id: "lost", className: "lost" });
     banner.setAttribute("role", "alert");
-    banner.textContent = "No contact since " + contact.toISOString().slice(11, 16) + " UTC. This page is out of date. On the name server, run: ";
-    banner.append(Object.assign(document.createElement("code"), { className: "own-line", textContent: "systemctl status fairwayd" }));
+    banner.append(`No contact since ${reportTime.slice(11, 16)} UTC. This page is out of date. On the name server, run: `,
+                  commandBox("systemctl status fairwayd"));
     document.body.prepend(banner);
     document.title = "? No contact - Fairway";
-    document.getElementById("icon").remove(); // it showed a state that nobody knows now
+    document.getElementById("icon")?.remove(); // it showed a state that is unknown now
+  };
+
+  // A timer does not run while the computer sleeps, so the age is taken from the clock.
+  const checkAge = () => {
+    clearTimeout(expiry);
+    const left = confirmed + STALE - Date.now();
+    if (left <= 0) markStale();
+    else expiry = setTimeout(checkAge, Math.min(left, 1000));
+  };
+
+  // Returns whether the page has a new and recent report. A cache or a daemon that hangs repeats an old one.
+  const confirm = (page, requested) => {
+    const stamp = page.querySelector("#at time");
+    const isNew = stamp.dateTime !== reportTime;
+    reportTime = stamp.dateTime;
+    if (isNew) confirmed = requested - Number(stamp.dataset.age);
+    checkAge();
+    if (!isNew || Date.now() - confirmed >= STALE) return false;
+    root.classList.remove("stale");
+    indicator.textContent = "live";
+    indicator.classList.add("on");
+    document.getElementById("lost")?.remove();
+    return true;
   };
 
   // What is replaced stays as its reader left it: what is unfolded, how far it is scrolled, where the keyboard is.
@@ -38,45 +69,58 @@
     const focused = part.contains(document.activeElement) ? keyOf(document.activeElement) : null;
     const scrolled = [...part.querySelectorAll(".wide")].map((box) => box.scrollLeft);
     const unfolded = new Set([...part.querySelectorAll("details[open]")].map(keyOf));
-    part.replaceWith(next);
     next.querySelectorAll("details").forEach((one) => { one.open = unfolded.has(keyOf(one)); });
+    part.replaceWith(next);
     next.querySelectorAll(".wide").forEach((box, i) => { box.scrollLeft = scrolled[i] || 0; });
-    if (focused) [...next.querySelectorAll("a, button, summary")].find((one) => keyOf(one) === focused)?.focus();
+    if (focused) [...next.querySelectorAll("a, button, summary")].find((one) => keyOf(one) === focused)?.focus({ preventScroll: true });
+  };
+
+  const news = (page) => [page.querySelector(".headline h1"), page.querySelector(".timeline .what")].map((one) => one?.textContent);
+
+  const show = (page) => {
+    const before = news(document), changed = news(page).filter((text, i) => text && text !== before[i]);
+    if (changed.length > 0) announcer.textContent = changed.join(" ");
+    document.title = page.title;
+    const icon = page.getElementById("icon"), shown = document.getElementById("icon");
+    if (!shown) document.head.append(icon);
+    else if (shown.getAttribute("href") !== icon.getAttribute("href")) shown.replaceWith(icon);
+    const parts = liveParts(page);
+    // A service that is removed or added has a page with other parts.
+    const isOtherPage = parts.map((part) => part.id).join() !== [...served.keys()].join();
+    if (isOtherPage) served.clear();
+    for (const part of parts) {
+      const html = part.outerHTML;
+      if (!isOtherPage && served.get(part.id) !== html) replace(document.getElementById(part.id), part);
+      served.set(part.id, html);
+    }
+    if (isOtherPage) ["main", "at"].forEach((id) => replace(document.getElementById(id), page.getElementById(id)));
+  };
+
+  // The daemon sends the transitions of an entry only while it is open.
+  const pageUrl = () => {
+    const url = new URL(location.href);
+    const open = [...document.querySelectorAll("details[data-lazy][open]")].map(keyOf);
+    url.searchParams.delete("open");
+    if (open.length > 0) url.searchParams.set("open", open.join(","));
+    return url;
   };
 
   const refresh = async () => {
-    due = null;
-    last = Date.now();
-    let fresh;
+    clearTimeout(timer);
+    running?.abort();
+    const request = running = new AbortController(), requested = Date.now();
+    const limit = setTimeout(() => request.abort(), TIMEOUT);
     try {
-      const reply = await fetch(location.href, { headers: { Accept: "text/html" } });
-      if (!reply.ok) throw new Error(reply.status);
-      fresh = new DOMParser().parseFromString(await reply.text(), "text/html");
+      const reply = await fetch(pageUrl(), { headers: { Accept: "text/html" }, cache: "no-store", signal: request.signal });
+      const page = new DOMParser().parseFromString(await reply.text(), "text/html");
+      if (!page.querySelector("#at time[data-age]")) throw new Error("This is the page of a proxy.");
+      const isCurrent = confirm(page, requested);
+      if (isCurrent || !root.classList.contains("stale")) show(page);
     } catch {
-      lose();
-      return;
+      if (request === running) markStale();
     }
-    contact = new Date();
-    document.getElementById("lost")?.remove();
-    document.title = fresh.title;
-    const icon = fresh.getElementById("icon"), shown = document.getElementById("icon");
-    if (!shown) document.head.append(icon);
-    else if (shown.getAttribute("href") !== icon.getAttribute("href")) shown.replaceWith(icon);
-    for (const part of document.querySelectorAll("[data-live]")) {
-      const next = fresh.getElementById(part.id);
-      if (next && !next.isEqualNode(part)) replace(part, next);
-    }
-  };
-
-  const soon = () => {
-    if (due === null) due = setTimeout(refresh, Math.max(150, last + QUIET - Date.now()));
-  };
-
-  const heard = (event) => {
-    soon();
-    const said = JSON.parse(event.data);
-    if (event.type !== "transition" || said.severity === "info" && said.change !== "failover" && said.change !== "failback") return;
-    announcer.textContent = [said.service, said.datacenter, said.change.replaceAll("-", " "), said.reason].filter(Boolean).join(", ");
+    clearTimeout(limit);
+    if (request === running) timer = setTimeout(refresh, PAUSE);
   };
 
   // Without TLS a browser gives the clipboard to nobody, and copies what is selected.
@@ -90,6 +134,7 @@
   };
 
   document.addEventListener("click", async (event) => {
+    if (event.target.closest("details[data-lazy]:not([open]) > summary")) setTimeout(refresh); // after it has opened
     const button = event.target.closest("button.copy");
     if (!button) return;
     await copy(button.dataset.key, button.previousElementSibling);
@@ -98,9 +143,18 @@
     setTimeout(() => { button.textContent = "Copy"; }, 2000);
   });
 
-  const stream = new EventSource("/v1/events");
-  for (const kind of ["transition", "command", "hook", "reload"]) stream.addEventListener(kind, heard);
-  stream.onopen = () => { show("live", true); if (last) soon(); };
-  stream.onerror = () => show("not live", false);
-  setInterval(soon, REGULAR);
+  const resume = () => {
+    checkAge();
+    refresh();
+  };
+  document.addEventListener("visibilitychange", () => { if (!document.hidden) resume(); });
+  // After Back, the browser restores what was last typed, and the list is that of the URL.
+  addEventListener("pageshow", (event) => {
+    if (!event.persisted) return;
+    document.querySelectorAll("form").forEach((form) => form.reset());
+    resume();
+  });
+
+  confirm(document, Date.now() - performance.now() + (performance.getEntriesByType("navigation")[0]?.responseStart ?? 0));
+  timer = setTimeout(refresh, PAUSE);
 })();

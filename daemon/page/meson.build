@@ -1,6 +1,7 @@
 page_sources = files(
-  'alarm_reference.cpp', 'decisions.cpp', 'html.cpp', 'incidents.cpp', 'name_servers.cpp', 'overview.cpp', 'recent_events.cpp',
-  'service.cpp', 'service_groups.cpp', 'service_table.cpp', 'services.cpp', 'sites.cpp', 'switch_events.cpp', 'watched.cpp')
+  'alarm_reference.cpp', 'decisions.cpp', 'event_index.cpp', 'graph.cpp', 'html.cpp', 'incidents.cpp', 'journal_lines.cpp',
+  'name_servers.cpp', 'overview.cpp', 'service.cpp', 'service_groups.cpp', 'service_table.cpp', 'services.cpp', 'sites.cpp',
+  'timeline.cpp', 'watched.cpp')
 
 page_assets = custom_target('assets.cpp', output: 'assets.cpp', capture: true,
   input: ['style.css', 'live.js', 'icon.svg'],

@@ -1,4 +1,4 @@
-// The overview, the timeline, and what all pages have around them.
+// The overview, and what all pages have around them.
 #include "config/sentence.hpp"
 #include "daemon/json/state_words.hpp"
 #include "daemon/page/status.hpp"
@@ -49,7 +49,7 @@ Mood mood_of(const Report& report) {
 
 std::string frame(const Facts& f, std::string_view title, const std::string& main, const std::string& tab) {
     return document(
-        {std::string(title), f.node, f.report.at.wall, f.report.generation, f.stale, mood_of(f.report), tab}, main);
+        {std::string(title), f.node, f.report.at.wall, f.report.generation, f.age, mood_of(f.report), tab}, main);
 }
 
 namespace {
@@ -89,24 +89,17 @@ std::string overview(const Facts& f, const Listing& l) {
     const auto& all = f.report.incidents;
     const bool wrong = !all.empty() && !all.front().planned && all.front().severity > Severity::info;
     return frame(f, "Overview",
-                 incidents(f) + decisions(f) + sites(f) + overrides(f) + services(f, l) + name_servers(f) +
+                 incidents(f) + decisions(f) + sites(f) + overrides(f) +
+                     graph(f, "/", {{"find", l.find}, {"state", l.state}, {"site", l.site}, {"tag", l.tag}, {"policy", l.policy}}) +
+                     services(f, l) + name_servers(f) +
                      recent_events(f),
                  wrong ? as_sentence(all.front().text) : headline(f.report));
 }
 
-std::string timeline(const Facts& f, const std::string& older) {
-    return frame(
-        f, "Timeline",
-        "<h1>Timeline</h1><p class=\"lead\">Times are UTC. To see the evidence for each event: "
-        "<code class=\"own-line\">fairwayctl history --evidence</code></p>" +
-            moments(f, "Events", f.history.size()) +
-            (older.empty() ? "" : "<p><a href=\"" + escape(older) + "\">Older events</a></p>"));
-}
-
-std::string not_found(const Facts& f, const std::string& what) {
-    return frame(f, "Not found",
-                 "<h1>Not found</h1><p class=\"lead\">" + escape(what) +
-                     "</p><p><a href=\"/\">Overview</a></p>");
+std::string not_found(const Facts& f, const std::string& title, const std::string& what) {
+    return document({title, f.node, f.report.at.wall, f.report.generation, f.age, Mood::idle},
+                    R"(<div id="unknown" data-live><h1>)" + escape(title) + "</h1><p class=\"lead\">" + escape(what) +
+                        "</p><p><a href=\"/\">Overview</a></p></div>");
 }
 
 } // namespace fairway::daemon::page

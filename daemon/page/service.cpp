@@ -35,6 +35,7 @@ std::string facts(const Facts& f, const ServiceReport& s) {
                       fact("Datacenter failures tolerated",
                            std::to_string(s.survives) + " (normally " + std::to_string(s.designed) + ")") +
                       fact("Answer last changed", ago(f.report.at.wall_at(s.since), f.report.at.wall));
+    if (!s.team.empty()) all += fact("Team", escape(s.team));
     if (s.followed)
         all += fact("Primary database",
                     link("datacenter", s.followed->datacenter) +
@@ -70,7 +71,7 @@ std::string alarms(const Facts& f, const ServiceReport& s) {
     std::string items;
     for (const policies::Alarm* a : all)
         items += "<li class=\"" + std::string(a->planned ? "info" : to_string(a->severity)) + "\">" +
-                 escape(as_sentence(a->prose())) + offers(a->offers) + " <small>" +
+                 escape(as_sentence(a->prose())) + offers(a->offers) + " <small>" + alarm_link(*a) + ", " +
                  since(f.report.at.wall_at(a->since), f.report.at.wall) + "</small></li>";
     return "<div id=\"alarms\" data-live>" + decision(f, s) +
            (items.empty() ? "" : "<ul class=\"alarms\" aria-label=\"Alarms\">" + items + "</ul>") + "</div>";
@@ -182,18 +183,18 @@ std::string explanation(const Explanation& e) {
            " s:</p><ul>" + (answers.empty() ? "<li>no address</li>" : answers) + "</ul>" + t.to_string("");
 }
 
-/// Not live: what was typed stays.
+/// Only the result is live, so that what is being typed stays.
 std::string explain(const ServiceReport& s, const Explained& e) {
     std::string told;
     if (!e.problem.empty()) told = "<p role=\"alert\">" + escape(e.problem) + "</p>";
     else if (e.explanation) told = explanation(*e.explanation);
     return "<section aria-labelledby=\"explain-title\"><h2 id=\"explain-title\">Explain the answer for a "
            "client</h2>"
-           "<form method=\"get\" action=\"#explain-title\"><label>Client address<input "
+           "<form method=\"get\" action=\"#explain-title\" autocomplete=\"off\"><label>Client address<input "
            "name=\"client\" inputmode=\"text\" "
            "autocomplete=\"off\" spellcheck=\"false\" placeholder=\"192.0.2.1\" required value=\"" +
-           escape(e.typed) + "\"></label><button>Explain " + escape(s.name) + "</button></form>" + told +
-           "</section>\n";
+           escape(e.typed) + "\"></label><button>Explain " + escape(s.name) +
+           R"(</button></form><div id="explanation" data-live>)" + told + "</div></section>\n";
 }
 
 }
@@ -208,8 +209,9 @@ std::string service(const Facts& f, const ServiceReport& s, const std::set<Membe
                      state(mood_of(s), state_word(s)) + begun + "</h1><p class=\"lead\">" +
                      (mood_of(s) == Mood::good ? escape(as_sentence(s.reason)) : why(f, s)) + "</p></div>" +
                      alarms(f, s) + facts(f, s) + sites(f, s) +
+                     graph(f, "/service/" + percent_encode(s.name), {{"client", explained.typed}}) +
                      checks(f, s.name, [&](const MemberReport& m) { return members.contains(m.id); }) +
-                     explain(s, explained) + moments(f, "Recent events", 25, true));
+                     explain(s, explained) + recent_events(f, s.name));
 }
 
 std::string datacenter(const Facts& f, const std::string& name) {
@@ -239,9 +241,10 @@ std::string datacenter(const Facts& f, const std::string& name) {
                  "<div id=\"title\" data-live><h1>" + escape(name) + " " + state(is.mood, is.words) +
                      "</h1><p class=\"lead\">" + "Eligible here: " + std::to_string(fit) + " of " +
                      counted(here.size(), "service") + "</p></div>" +
+                     graph(f, "/datacenter/" + percent_encode(name), {}, name) +
                      section("services", "Services", t.to_string("No service has an endpoint here.") + more) +
                      checks(f, name, [&](const MemberReport& m) { return m.datacenter == name; }) +
-                     moments(f, "Recent events", 15));
+                     recent_events(f, "", name));
 }
 
 } // namespace fairway::daemon::page

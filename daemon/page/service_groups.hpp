@@ -21,7 +21,7 @@ struct AttentionGroup {
 
 inline constexpr std::array<AttentionGroup, 5> attention_groups{
     {{Attention::needs_operator, "operator", "Needs an operator"},
-     {Attention::failing_over, "failover", "Failing over automatically"},
+     {Attention::failing_over, "failover", "Failing over"},
      {Attention::moved, "moved", "Moved"},
      {Attention::warning, "warning", "Not moved, with warnings"},
      {Attention::normal, "normal", "Normal"}}};

@@ -1,6 +1,6 @@
 // The services of the overview: their filters, order and pages, and the reason for the state of each.
-#include "config/encoding.hpp"
 #include "config/sentence.hpp"
+#include "config/text.hpp"
 #include "daemon/json/state_words.hpp"
 #include "daemon/page/service_groups.hpp"
 #include "daemon/page/status.hpp"
@@ -29,11 +29,20 @@ constexpr std::array<Filter, 5> filters{
      {"single", "No redundancy", lacks_redundancy},
      {"well", "No problem", [](const ServiceReport& s) { return mood_of(s) == Mood::good; }}}};
 
+/// A final dot marks the end of the name, or of one of its labels.
+bool has_in_name(const ServiceReport& s, const std::string& typed) {
+    const std::string_view part = trimmed(typed);
+    if (part.empty()) return true;
+    const std::string title = lower_case(s.name), absolute = title.substr(0, title.find(' ')) + ".";
+    const std::string wanted = lower_case(part);
+    return title.find(wanted) != std::string::npos || absolute.find(wanted) != std::string::npos;
+}
+
 bool is_asked_for(const ServiceReport& s, const Listing& l) {
     const auto filter = std::ranges::find(filters, l.state, &Filter::word);
     const auto group = std::ranges::find(attention_groups, l.state, &AttentionGroup::id);
     if (group != attention_groups.end() && group->attention != attention_of(s)) return false;
-    return s.name.find(l.find) != s.name.npos && (filter == filters.end() || filter->has(s)) &&
+    return has_in_name(s, l.find) && (filter == filters.end() || filter->has(s)) &&
            (l.site.empty() ||
             std::ranges::find(s.endpoints, l.site, &EndpointReport::datacenter) != s.endpoints.end()) &&
            (l.tag.empty() || std::ranges::find(s.tags, l.tag) != s.tags.end()) &&
@@ -54,27 +63,6 @@ std::vector<const ServiceReport*> listed(const Report& r, const Listing& l) {
 
 // ---- the filters
 
-std::string option(std::string_view value, std::string_view title, const std::string& chosen) {
-    return "<option value=\"" + escape(value) + "\"" + (value == chosen ? " selected" : "") + ">" +
-           escape(title) + "</option>";
-}
-
-/// A choice, or a field to type into where there would be too many.
-std::string choice(const std::string& name, const std::string& title, const std::set<std::string>& all,
-                   const std::string& chosen) {
-    constexpr std::size_t most = 100;
-    if (all.size() < 2 && chosen.empty()) return "";
-    std::string control;
-    if (all.size() > most) {
-        control = "<input name=\"" + name + "\" value=\"" + escape(chosen) + "\">";
-    } else {
-        control = "<select name=\"" + name + "\">" + option("", "any", chosen);
-        for (const auto& one : all) control += option(one, one, chosen);
-        control += "</select>";
-    }
-    return "<label>" + title + control + "</label>";
-}
-
 std::string search(const Facts& f, const Listing& l) {
     constexpr std::size_t at_a_glance = 8;
     if (f.report.services.size() <= at_a_glance && !l.asks()) return "";
@@ -87,24 +75,30 @@ std::string search(const Facts& f, const Listing& l) {
     std::string states = option("", "any", l.state);
     for (const AttentionGroup& group : attention_groups) states += option(group.id, group.title, l.state);
     for (const Filter& one : filters) states += option(one.word, one.title, l.state);
-    return "<form method=\"get\" action=\"/#services\" role=\"search\"><label>Name contains<input "
+    return "<form method=\"get\" action=\"/#services\" role=\"search\" autocomplete=\"off\"><label>Name "
+           "contains<input "
            "name=\"find\" "
            "autocomplete=\"off\" spellcheck=\"false\" value=\"" +
            escape(l.find) + "\"></label><label>State<select name=\"state\">" + states + "</select></label>" +
            choice("site", "Datacenter", sites, l.site) + choice("tag", "Tag", tags, l.tag) +
-           choice("policy", "Policy", policies, l.policy) + "<button>Show</button>" +
-           (l.asks() ? "<a href=\"/#services\">Show all</a>" : "") + "</form>";
+           choice("policy", "Policy", policies, l.policy) +
+           (l.range.empty() ? "" : R"(<input type="hidden" name="range" value=")" + escape(l.range) + "\">") +
+           "<button>Show</button>" +
+           (l.asks() ? "<a href=\"" + url("/", {{"range", l.range}}) + "#services\">Show all</a>" : "") +
+           "</form>";
 }
 
 // ---- the list
 
 std::string listing_url(const Listing& l, std::size_t page) {
-    std::string query;
-    for (const auto& [key, value] :
-         {std::pair("find", &l.find), std::pair("state", &l.state), std::pair("site", &l.site),
-          std::pair("tag", &l.tag), std::pair("policy", &l.policy)})
-        if (!value->empty()) query += std::string(key) + "=" + percent_encode(*value) + "&amp;";
-    return "/?" + query + "page=" + std::to_string(page) + "#services";
+    return url("/", {{"find", l.find},
+                     {"state", l.state},
+                     {"site", l.site},
+                     {"tag", l.tag},
+                     {"policy", l.policy},
+                     {"range", l.range},
+                     {"page", std::to_string(page)}}) +
+           "#services";
 }
 
 std::string turn(const Listing& l, std::size_t page, const char* words) {
@@ -138,7 +132,8 @@ std::string list(const Facts& f, const Listing& l) {
     const std::string none =
         f.report.services.empty()
             ? "No service is configured. Add one under <code>services:</code> in the configuration, then "
-              "reload: <code class=\"own-line\">fairwayctl reload</code>"
+              "reload: " +
+                  command("fairwayctl reload")
             : "No service matches the filters.";
     return "<div id=\"list\" data-live>" +
            (begin == end ? "<p class=\"note\">" + none + "</p>"

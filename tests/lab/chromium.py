@@ -101,6 +101,13 @@ class Chromium:
                 raise Failure(f"{url} does not load")
             time.sleep(0.05)
 
+    def new_tab(self, url: str) -> str:
+        """Opens another tab, to which `session` then refers, and returns that value."""
+        self.session = None
+        target = self.ask("Target.createTarget", url=url)["targetId"]
+        self.session = self.ask("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
+        return self.session
+
     def picture(self, file):
         size = self.ask("Page.getLayoutMetrics")["cssContentSize"]
         data = self.ask("Page.captureScreenshot", captureBeyondViewport=True, clip={**size, "x": 0, "y": 0, "scale": 1})["data"]

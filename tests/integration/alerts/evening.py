@@ -143,6 +143,8 @@ def _(world: World) -> None:
     visible = Page(re.sub(r"<details.*?</details>", "", html, flags=re.DOTALL)).text.partition("Recent events")[2]
     equal(visible.count("switch completed"), 1, visible)
     check("All checks in east have been failing" in visible and "hook is configured" not in visible, visible)
+    check("approved by" in visible, visible)
+    html = world.fairway.get("/?open=" + ",".join(re.findall(r'<details data-lazy data-key="([^"]+)"', html)))
     check("hook is configured" in html, "the entry has the steps")
     check(f"fence {SHOP} in east" in Page(html).text, "the site that was fenced")
 
@@ -217,7 +219,7 @@ def _(world: World) -> None:
     (world.keeps() / "7-daemon-dead.txt").write_text(said)
     if world.browser:
         lost = wait_until("a banner", lambda: world.browser.js("document.getElementById('lost')?.textContent"), 30)
-        check(re.fullmatch(rf"No contact since {SINCE}\. This page is out of date\. On the name server, run: systemctl status fairwayd", lost), lost)
+        check(re.fullmatch(rf"No contact since {SINCE}\. This page is out of date\. On the name server, run: systemctl status fairwaydCopy", lost), lost)
         check(world.browser.js("document.title").startswith("? No contact"), "the title")
         world.browser.picture(world.keeps() / "7-daemon-dead.png")
 

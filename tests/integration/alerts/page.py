@@ -15,15 +15,16 @@ class World(PageWorld):
         return Page(self.fairway.get(path))
 
 
-PAGES = ["/", "/timeline", f"/service/{SERVICES['www']}?client=192.0.2.7", "/datacenter/east", "/docs/alarms.md"]
+PAGES = ["/", "/timeline", "/timeline?kind=transition", f"/service/{SERVICES['www']}?client=192.0.2.7", "/datacenter/east", "/docs/alarms.md"]
 
 
 @story("every page is well-formed, has its landmarks and headings, and its tables say what their cells are")
 def _(world):
     for path in PAGES:
         page = world.page(path)
-        for landmark in ("header", "nav", "main", "footer", "h1", "title"):
+        for landmark in ("header", "nav", "main", "footer", "h1"):
             equal(len(page.all(landmark)), 1, f"{path}: {landmark}")
+        equal(world.fairway.get(path).partition("</head>")[0].count("<title>"), 1, f"{path}: title")
         equal(page.all("html")[0].get("lang"), "en", "language")
         check(all(h.get("scope") in ("col", "row", "rowgroup") for h in page.all("th")), f"{path}: heads of tables have their scope")
         check(len(page.all("table")) == len(page.all("caption")), f"{path}: each table has its caption")
@@ -59,7 +60,7 @@ def _(world):
 
 @story("what others said stays text: a reason, a typed address, a name that is asked for")
 def _(world):
-    for path in ["/", f"/service/{SERVICES['www']}", "/timeline"]:
+    for path in ["/", f"/service/{SERVICES['www']}", "/timeline", "/timeline?kind=transition"]:
         text = world.fairway.get(path)
         check("<script>alert" not in text and EVIL in Page(text).text, f"{path} shows the reason and escapes it")
     typed = world.page(f"/service/{SERVICES['www']}?client=" + urllib.parse.quote(EVIL))
@@ -96,7 +97,7 @@ def _(world):
     check("Answer for 192.0.2.7" in page.text and fairway.words["west"] in page.text and "100\xa0%" in page.text, "an explanation")
     east = world.page("/datacenter/east")
     check(SERVICES["shop"] in east.text and SERVICES["api"] not in east.text and "Eligible here: 1 of 3 services" in east.text, "services of east")
-    check("check unhealthy" in east.text, "what happened there")
+    check("check unhealthy" in world.page("/timeline?kind=transition&datacenter=east").text, "what happened there")
 
 
 @story("services are searched and filtered without JavaScript, and what was asked for stays in the fields")

@@ -190,7 +190,7 @@ def _(world):
     wait_until("it has moved", lambda: fairway.addresses(HOOKED) == ["192.0.2.2"], 30)
     equal(len(ran.read_text().split()), 2, "runs of the hook")
     wait_until("operators are told what the hook printed", lambda: "printed-by-the-hook" in fairway.control("GET", "/v1/history")[1], 60)
-    check("printed-by-the-hook" not in world.read("/v1/history")[2] + world.read("/timeline")[2], "strangers are told what the hook printed")
+    check("printed-by-the-hook" not in world.read("/v1/history")[2] + world.read("/timeline?kind=transition")[2], "strangers are told what the hook printed")
 
 
 @story("secrets that everybody on this machine may read are told of, with their mode")

@@ -21,7 +21,7 @@ RELEASES = ("f21e6b5", "f05b147", "056eac3")
 SHOP = "shop.gtm.example.com"
 SECRET = "hunter2"
 OUTPUT = f"exit status 1: password={SECRET}"
-PATHS = ("/", "/timeline", f"/service/{SHOP}", "/datacenter/east", "/datacenter/west", "/status", "/v1/status", "/metrics",
+PATHS = ("/", "/timeline", "/timeline?kind=transition", f"/service/{SHOP}", "/datacenter/east", "/datacenter/west", "/status", "/v1/status", "/metrics",
          "/v1/history?limit=1000", f"/v1/explain?name={SHOP}", "/v1/what-if?lose=west", "/v1/incidents")
 CONFIG = HEAD + f"""
 checks:

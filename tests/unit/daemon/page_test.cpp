@@ -1,4 +1,5 @@
 // The status page in the worst moment: 2,000 services, and a datacenter dies.
+#include "daemon/json/evidence.hpp"
 #include "daemon/page/service_groups.hpp"
 #include "daemon/page/status.hpp"
 #include "policies/incidents/incidents.hpp"
@@ -7,6 +8,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <set>
 
 using namespace fairway;
 using namespace fairway::daemon;
@@ -95,7 +97,7 @@ std::vector<JournalLine> history() {
 
 TEST_CASE("every page stays below 300 kB when a datacenter of 2,000 services dies") {
     const Report r = worst_moment();
-    page::Facts facts{r, "ns1", false, history(), {}};
+    page::Facts facts{r, "ns1", {}, history(), {}};
     for (const std::string& id : page::decisions_shown(r))
         facts.if_approved[id] = {"The database in west was <3s> behind.",
                                  "The promote hook runs, for <60s> at most.",
@@ -114,7 +116,7 @@ TEST_CASE("every page stays below 300 kB when a datacenter of 2,000 services die
 
 TEST_CASE("2,000 services are searched and filtered by the daemon, a hundred a page") {
     const Report r = worst_moment();
-    const page::Facts facts{r, "ns1", false, {}, {}};
+    const page::Facts facts{r, "ns1", {}, {}, {}};
     const auto shown = [&](const page::Listing& l) {
         return times(page::services(facts, l), "<tr role") - 1;
     };
@@ -131,7 +133,7 @@ TEST_CASE("2,000 services are searched and filtered by the daemon, a hundred a p
 
 TEST_CASE("services that need an operator are listed first, then those that moved") {
     const Report r = worst_moment();
-    const page::Facts facts{r, "ns1", false, {}, {}};
+    const page::Facts facts{r, "ns1", {}, {}, {}};
     const std::string first = page::services(facts, {});
     CHECK(times(first, "Needs an operator <b>400</b>") == 1);
     CHECK(times(first, "Moved <b>1200</b>") == 1);
@@ -190,7 +192,7 @@ TEST_CASE("a cell has health, share, role and lag, and load only where it is con
                                 .role = Role::standby,
                                 .lag = 3s}};
     const auto shown = [&](std::string_view text) {
-        return times(page::overview({r, "ns1", false, {}, {}}, {}), text);
+        return times(page::overview({r, "ns1", {}, {}, {}}, {}), text);
     };
     CHECK(shown("degraded</span> <b>25&nbsp;%</b> <small>standby, lag&nbsp;3s</small></div>") == 1);
     CHECK(shown("1 of 1 service degraded") == 1);
@@ -219,7 +221,7 @@ TEST_CASE("two databases that take writes never look well") {
     group_incidents(r);
     CHECK(headline(r) ==
           "The database in east accepts writes, but users still go to west. Stop the one in east.");
-    const page::Facts facts{r, "ns1", false, {}, {}};
+    const page::Facts facts{r, "ns1", {}, {}, {}};
     for (const std::string& html :
          {page::overview(facts, {}), page::service(facts, r.services.front(), {}, {})}) {
         CHECK(html.find("serving, at risk") != html.npos);
@@ -238,7 +240,7 @@ TEST_CASE("the headline has the colour and the icon of the worst unplanned incid
     Report r;
     r.services = {{.name = "shop.test", .state = policies::ServiceStatus::serving}};
     const auto shows = [&](const std::string& mood, const std::string& label) {
-        const std::string html = page::incidents({r, "ns1", false, {}, {}});
+        const std::string html = page::incidents({r, "ns1", {}, {}, {}});
         return times(html, "class=\"headline " + mood + "\"") == 1 &&
                times(html, "aria-label=\"" + label + "\"") == 1;
     };
@@ -257,50 +259,22 @@ TEST_CASE("the headline has the colour and the icon of the worst unplanned incid
 
 TEST_CASE("the alarm reference has an anchor for each alarm") {
     const Report r;
-    const std::string html = page::alarm_reference({r, "ns1", false, {}, {}});
+    const std::string html = page::alarm_reference({r, "ns1", {}, {}, {}});
     CHECK(times(html, "<section") == alarm_kinds().size());
     CHECK(times(html, "id=\"stale_claim\"") == 1);
     CHECK(times(html, "`") == 0);
 }
 
 TEST_CASE("the timeline names the site that was fenced") {
-    const Report r;
     JournalLine fence;
     fence.entry.kind = JournalEntry::Kind::hook;
     fence.entry.what = "fence";
     fence.entry.service = "shop.test";
     fence.entry.datacenter = "west";
     fence.entry.record = R"({"from":"east","to":"west"})";
-    const std::string html = page::moments({r, "ns1", false, {fence}, {}}, "Events", 1, true);
+    const std::string html = page::journal_line(fence);
     CHECK(times(html, "</a> in <a href=\"/datacenter/east\">") == 1);
     CHECK(times(html, "west") == 0);
-}
-
-TEST_CASE("each attempt of a switch is one entry, and leaves room for its cause") {
-    const Report r;
-    page::Facts facts{r, "ns1", false, {}, {}};
-    const auto log = [&](const std::string& what, const std::string& reason) {
-        JournalLine line{.number = std::ssize(facts.history)};
-        line.entry.what = what;
-        line.entry.service = "shop.test";
-        line.entry.record =
-            R"({"subject":"shop.test:e1:west","from":"east","to":"west","reason":")" + reason + "\"}";
-        facts.history.insert(facts.history.begin(), line);
-    };
-    log("member-down", "The cause.");
-    log("switch-started", "The first attempt.");
-    log("switch-obsolete", "It was aborted.");
-    log("switch-waiting", "The primary is down. To continue: fairwayctl approve shop.test:e1:west");
-    for (int step = 0; step < 20; ++step) log("switch-step", "No prepare hook is configured.");
-    log("switch-done", "It has moved.");
-    for (const bool each : {false, true}) {
-        const std::string html = page::moments(facts, "Events", 3, each);
-        CHECK(times(html, "The cause.") == 1);
-        CHECK(times(html, "<details") == 2);
-        CHECK(html.find("switch completed") < html.find("switch ended early"));
-        CHECK(times(html, "The first attempt. It was aborted.</span><details") == 1);
-        CHECK(times(html, "The primary is down.</span><details") == 1);
-    }
 }
 
 TEST_CASE("the headline begins with the effect on clients") {
@@ -308,7 +282,7 @@ TEST_CASE("the headline begins with the effect on clients") {
     r.services = {{.name = "shop.test"}, {.name = "www.test"}};
     r.incidents = {{.id = "datacenter-east", .severity = Severity::warning, .text = "Down."}};
     const auto begins = [&](const std::string& text) {
-        return times(page::incidents({r, "ns1", false, {}, {}}), "<h1>" + text + " Down.</h1>") == 1;
+        return times(page::incidents({r, "ns1", {}, {}, {}}), "<h1>" + text + " Down.</h1>") == 1;
     };
     CHECK(begins("No clients are failing."));
     r.services[0].trouble = Severity::critical;
@@ -343,26 +317,204 @@ TEST_CASE("the page tells an automatic failover from an outage that needs an ope
     CHECK(shows("Needs an operator"));
 }
 
-TEST_CASE("the recent events have one entry for an incident and for a command, and none for a check") {
-    const Report r;
-    page::Facts facts{r, "ns1"};
-    const auto line = [](JournalEntry::Kind kind, const char* what, const char* record,
-                         const char* result = "") {
-        return JournalLine{.entry = {.kind = kind, .what = what, .record = record, .result = result}};
-    };
+TEST_CASE("an approved failover is not called automatic") {
+    Report r;
+    r.services = {{.name = "shop.test", .fails_over = true}};
+    r.services[0].running =
+        Switch{.origin = {.operator_name = "ann", .approved = true}, .from = "east", .to = "west"};
+    r.alarms = {make_alarm(AlarmId::no_primary, "No database accepts writes.", {}, "shop.test")};
+    group_incidents(r);
+    const std::string html = page::overview({r, "ns1"}, {});
+    CHECK(times(html, "The approved failover to west is in progress.") == 1);
+    CHECK(times(html, "utomatic") == 0);
+}
+
+TEST_CASE(
+    "the headline names a lost datacenter before a lagging standby, and a warning does not date `serving`") {
+    Report r;
+    r.at = {Instant(10h), WallTime(10h)};
+    r.datacenters = {{.name = "east"}, {.name = "eu"}, {.name = "west"}};
+    r.services = {
+        {.name = "shop.test", .endpoints = {{.datacenter = "eu"}, {.datacenter = "west", .fit = true}}},
+        {.name = "www.test", .endpoints = {{.datacenter = "east"}, {.datacenter = "west", .fit = true}}}};
+    r.members = {{.check = "db",
+                  .target = "192.0.2.2:5432",
+                  .datacenter = "eu",
+                  .services = {"shop.test"},
+                  .verdict = Readiness::ready,
+                  .requirements = Readiness::unready,
+                  .stateful = true,
+                  .unmet = "it lags"},
+                 {.check = "web",
+                  .target = "192.0.2.1:80",
+                  .datacenter = "east",
+                  .services = {"www.test"},
+                  .verdict = Readiness::unready,
+                  .last = Observation{.outcome = Outcome::fail, .reason = Reason::refused}}};
+    r.alarms = {make_alarm(AlarmId::endpoint_unfit, "it lags", Instant(8h), "shop.test", "eu"),
+                make_alarm(AlarmId::endpoint_unfit, "refused", Instant(9h), "www.test", "east")};
+    group_incidents(r);
+    REQUIRE(r.incidents.size() == 2);
+    CHECK(headline(r).starts_with("All checks in east have been failing"));
+    CHECK_FALSE(r.services[1].state_since);
+}
+
+TEST_CASE("a page that is made of an old report says so, and is not green") {
+    Report r;
+    r.services = {{.name = "shop.test"}};
+    CHECK(times(page::overview({r, "ns1", 1s}, {}), "id=\"lost\"") == 0);
+    const std::string html = page::overview({r, "ns1", 6s}, {});
+    for (const char* part : {"id=\"lost\"", "class=\"stale\"", "<title>? No contact"})
+        CHECK(times(html, part) == 1);
+}
+
+namespace {
+
+struct Timeline {
     using enum JournalEntry::Kind;
-    facts.history = {line(command, "drain", "{}", R"({"accepted": true, "message": "East is drained."})"),
-                     line(command, "drain", R"({"dry_run": true})", R"({"accepted": true})"),
-                     line(transition, "member-down", R"({"reason": "refused"})")};
-    facts.incidents = {
-        line(incident, "ended",
-             R"({"uid": "1", "severity": "critical", "ended": "2027-01-04T10:05:00.000Z"})"),
-        line(incident, "changed", R"({"uid": "1", "severity": "critical", "text": "East is recovering."})"),
-        line(incident, "began", R"({"uid": "1", "severity": "warning", "text": "East is down."})"),
-        line(incident, "began", R"({"uid": "2", "severity": "info", "planned": true, "text": "Drained."})")};
-    const std::string html = page::recent_events(facts);
-    CHECK(times(html, "<li") == 2);
-    CHECK(times(html, "East is down. It ended at 10:05:00 UTC.") == 1);
-    CHECK(times(html, "East is drained.") == 1);
-    CHECK(times(page::timeline(facts, ""), "check unhealthy") == 1);
+    page::EventIndex index;
+    std::int64_t number = 0;
+    WallTime now{100h};
+
+    void add(JournalEntry entry) {
+        entry.at = now += 1ms;
+        index.add({++number, std::move(entry), {}});
+    }
+    void step(const std::string& what, const std::string& reason, const std::string& service = "shop.test") {
+        add({.what = what,
+             .service = service,
+             .record = R"({"subject":")" + service + R"(:e1:west","from":"east","to":"west","reason":")" +
+                       reason + "\"}"});
+    }
+    void order(const std::string& what, const std::string& record, const std::string& datacenter = {}) {
+        add({.kind = command,
+             .what = what,
+             .datacenter = datacenter,
+             .who = "ann",
+             .record = record,
+             .result = R"({"accepted":true})"});
+    }
+    std::string html(const page::EventFilter& filter = {}) const {
+        const Report r;
+        return page::timeline({.report = r, .events = index.list(filter, 50)}, {});
+    }
+};
+
+} // namespace
+
+TEST_CASE("each attempt of a switch is one entry, with its cause, duration and operator") {
+    Timeline t;
+    t.step("switch-started", "The first attempt.");
+    t.step("switch-obsolete", "It was aborted.");
+    t.now += 1min;
+    t.step("switch-waiting", "The primary is down. To continue: fairwayctl approve shop.test:e1:west");
+    t.now += 3min + 39s;
+    t.order("approve", R"({"id":"shop.test:e1:west","reason":"east has burnt"})");
+    for (int step = 0; step < 20; ++step) t.step("switch-step", "No prepare hook is configured.");
+    t.step("primary-followed", "The primary is in west.");
+    t.step("switch-done", "It has moved.");
+    const std::string html = t.html({.kind = "switch"});
+    CHECK(times(html, "<li") - times(html, "<link") == 2);
+    CHECK(html.find("switch completed") < html.find("switch ended early"));
+    for (const char* part :
+         {"The first attempt. It was aborted.</span>", "The primary is down. Reason: east has burnt</span>",
+          "approved by ann", "took 3 min 39 s"})
+        CHECK(times(html, part) == 1);
+}
+
+TEST_CASE("an incident keeps the text of its cause, an override has its duration, and a dry run no entry") {
+    Timeline t;
+    t.order("drain", R"({"scope":"datacenter eu"})", "eu");
+    t.order("drain", R"({"scope":"datacenter eu","dry_run":true})", "eu");
+    const auto incident = [&](const std::string& fields) {
+        t.add({.kind = Timeline::incident, .record = "{" + fields + "}"});
+    };
+    incident(R"("uid":"1","severity":"warning","text":"East is down.","since":"1970-01-05T04:00:00.000Z")");
+    incident(
+        R"("uid":"1","severity":"warning","text":"East is recovering.","ended":"1970-01-05T04:05:00.000Z")");
+    incident(R"("uid":"2","severity":"info","planned":true,"text":"Drained.")");
+    t.now += 2h;
+    t.add({.what = "override-expired", .record = R"({"subject":"drain:datacenter eu"})"});
+    CHECK(t.index.list({}, 50).events.size() == 2);
+    for (const char* part : {"East is down.", "lasted 5 min", "in force for 2 h"})
+        CHECK(times(t.html(), part) == 1);
+}
+
+TEST_CASE("the failovers of 2,000 services and the switches of 300 leave the drain on the first page") {
+    Timeline t;
+    t.order("drain", R"({"scope":"datacenter east"})", "east");
+    t.now += 1min;
+    for (std::size_t i = 300; i < 2300; ++i) t.step("failover", "East is down.", name_of(i));
+    for (std::size_t i = 0; i < 300; ++i) t.step("switch-started", "East is down.", name_of(i));
+    CHECK(t.index.list({}, 50).events.size() == 3);
+    CHECK(times(t.html(), "2000 services") == 1);
+    CHECK(times(t.html(), "300 services") == 1);
+    std::set<std::string> seen;
+    page::EventFilter filter{.kind = "switch"};
+    do {
+        const page::EventList list = t.index.list(filter, 50);
+        for (const page::Event& e : list.events) seen.insert(e.id);
+        filter.first = list.next;
+    } while (!filter.first.empty());
+    CHECK(seen.size() == 301);
+}
+
+TEST_CASE("a service has the commands about its datacenters and its tags") {
+    Timeline t;
+    t.order("drain", R"({"scope":"datacenter east"})", "east");
+    t.order("maintenance", R"({"scope":"datacenter eu"})", "eu");
+    t.order("freeze", R"({"scope":"services tagged money"})");
+    t.order("force-down", R"({"scope":"services tagged other in east"})", "east");
+    std::vector<std::string> titles;
+    for (const page::Event& e :
+         t.index.list({.service = {{"shop.test", {"east", "west"}, {"money"}}}}, 50).events)
+        titles.push_back(e.title);
+    CHECK(titles == std::vector<std::string>{"freeze", "drain"});
+}
+
+TEST_CASE("a command that was forwarded to this node is listed once, whichever entry comes first") {
+    const JournalEntry given{.kind = Timeline::command,
+                             .at = WallTime(100h),
+                             .what = "failback",
+                             .service = "shop.test",
+                             .who = "ann",
+                             .from = "control socket",
+                             .record = "{}",
+                             .result = R"({"accepted":true})"};
+    JournalEntry forwarded = given;
+    forwarded.from = forwarded_command;
+    std::vector both{forwarded, peer_command_entry("ns2", given, {})};
+    SUBCASE("in the usual order") {}
+    SUBCASE("reversed") { std::swap(both[0], both[1]); }
+    Timeline t;
+    for (const JournalEntry& entry : both) t.add(entry);
+    CHECK(times(t.html(), "by ann") == 1);
+    CHECK(times(t.html(), "(control socket on ns2)") == 1);
+}
+
+TEST_CASE("the index forgets its oldest events") {
+    Timeline t;
+    t.step("switch-started", "The oldest.");
+    for (std::size_t i = 0; i < page::EventIndex::most_events; ++i) t.now += 1min, t.order("weight", "{}");
+    CHECK(t.index.list({.kind = "switch"}, 50).events.empty());
+    t.step("switch-done", "It has moved.");
+    CHECK(t.index.list({.kind = "switch"}, 50).events.size() == 1);
+}
+
+TEST_CASE("the graph of a month in which a datacenter flaps all the time stays small") {
+    Report r;
+    r.datacenters = {{.name = "<east>"}};
+    Traffic traffic{.since = WallTime(0h), .until = WallTime(720h), .step = 2h, .steps = 360};
+    Traffic::Site& site =
+        traffic.sites.emplace_back(Traffic::Site{"<east>", std::vector<std::uint64_t>(360, 7200)});
+    for (WallTime t = traffic.since; t < traffic.until; t += 2min)
+        site.spans.push_back(
+            {t, t + 2min, site.spans.size() % 2 == 0 ? SiteHealth::down : SiteHealth::healthy});
+    site.time = {0h, 360h, 0h, 360h, 0h};
+    const std::string html =
+        page::graph({.report = r, .graph = {&page::graph_range("month"), "", traffic}}, "/", {});
+    CHECK(html.size() < 120'000);
+    CHECK(times(html, "&lt;east&gt;: 1/s") == 120);
+    CHECK(times(html, "down 15 d") == 1);
+    CHECK(times(html, "<east>") == 0);
 }

@@ -1,0 +1,130 @@
+// The usual text of each alarm, which its entry in the reference quotes, so that a search for a message finds
+// it.
+//
+// Words in capitals stand for what varies. A test looks up all other parts in the sources.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+namespace fairway::policies {
+
+/// `name` is AlarmKind::name. Returns an empty text if there is no such alarm.
+inline std::string_view usual_alarm_text(std::string_view name) {
+    using Row = std::pair<std::string_view, std::string_view>;
+    // clang-format off
+    static constexpr auto texts = std::to_array<Row>({
+    {"all_down", "All sites that get traffic are unhealthy."},
+    {"all_excluded", "Overrides have taken every site out of rotation. DNS answers with an error (SERVFAIL)."},
+    {"strict_branch_down", "The clients of a strict branch have no healthy site. They may only be sent to DATACENTER."},
+    {"checks_never_passed", "Its checks have never passed since the configuration was read. A site that fails may stay in rotation."},
+    {"endpoint_unfit", "The check CHECK of TARGET fails: REASON."},
+    {"braked", "DATACENTER is unhealthy, but stays in rotation, because too many datacenters would be out."},
+    {"suppressed", "DATACENTER stays out of rotation: REASON."},
+    {"catching_up", "DATACENTER stays out of rotation: it waits for the writes that it has missed."},
+    {"lost_ipv6", "Too few IPv6 addresses in DATACENTER are healthy, so DNS answers none of them."},
+    {"dead_address", "COUNT of the COUNT addresses in DATACENTER are unhealthy: REASON."},
+    {"flaky_target", "The check CHECK of TARGET in DATACENTER has failed COUNT. It stays in rotation."},
+    {"high_error_rate", "All sites in rotation fail some of their requests."},
+    {"target_certificate", "The certificate of TARGET expires at TIME. Renew it."},
+    {"alias", "NAME cannot be resolved: REASON."},
+    {"cname", "NAME cannot be resolved: REASON. Fairway probes its last addresses."},
+    {"kubernetes", "There is no OBJECT any more. DATACENTER gets no traffic until there is another one."},
+    {"redundancy_lost", "Only one site is left. If it fails, the service is down."},
+    {"objectives", "No other site could take over (rto DURATION)."},
+    {"group_held", "The services of the group NAME stay where they are, because no site is healthy for all of them."},
+    {"awaiting_failback", "DATACENTER is healthy again."},
+    {"overloaded", "Every datacenter is overloaded."},
+    {"shedding", "It gets at most SHARE of the answers."},
+    {"load_unknown", "DATACENTER reports no load. Traffic is not rebalanced until it does."},
+    {"internal_fault", "An internal error in Fairway has stopped decisions for this service (REASON)."},
+    {"no_primary", "No database accepts writes. Traffic stays on DATACENTER."},
+    {"two_primaries", "Split brain: the databases TARGETS accept writes. Stop all but the intended primary."},
+    {"stale_claim", "Split brain: the old primary TARGET accepts writes."},
+    {"another_history", "The database in DATACENTER has a different history than before (REASON)."},
+    {"database_unreadable", "The database in DATACENTER responds, but since TIME Fairway cannot read whether it is primary."},
+    {"unreadable", "TARGET responds, but REASON."},
+    {"incomplete_check", "The check CHECK of TARGET is incomplete: REASON."},
+    {"partial_failure", "The application in DATACENTER is unhealthy. Traffic stays there with the primary database: REASON."},
+    {"cannot_commit", "TARGET cannot commit: REASON. No failover starts for this, because the standby often has the same problem."},
+    {"read_only_member", "The database in DATACENTER has become read-only on TARGET, so writes there fail."},
+    {"missing_primary", "Traffic goes to DATACENTER, where not every database has its primary."},
+    {"only_standbys", "Clients are sent to DATACENTER, whose database is a read-only standby."},
+    {"not_promotable", "The standby TARGET cannot be promoted: REASON."},
+    {"diverging", "Both datacenters accept writes while replication between them is down, so their data diverge."},
+    {"approval", "DATACENTER can take over, but the failover needs approval."},
+    {"preflight", "A switch to DATACENTER may fail, because the preflight hook failed."},
+    {"rejoin", "The old primary in DATACENTER is not a standby yet, because REASON."},
+    {"unfenced", "The old primary TARGET was not fenced, and may accept writes. Keep it stopped until it has rejoined."},
+    {"lost_writes", "The failover has lost COUNT of the old primary in DATACENTER. The only copy is on that machine."},
+    {"not_ready", "Automatic failover is not ready: REASON."},
+    {"replication_relaxed", "Until the old primary has rejoined, the promote hook warns: REASON."},
+    {"not_started", "DATACENTER has been promoted, but its application has not started within DURATION."},
+    {"lag_exceeded", "The check CHECK reports that the data in DATACENTER are DURATION old (max_lag is DURATION)."},
+    {"abstains", "NODE abstains, and returns SERVFAIL for SERVICE."},
+    {"abandoned", "SERVICE was removed, so this service continues its OPERATION."},
+    {"cannot_fence", "An unreachable machine in DATACENTER cannot be fenced, so a failover to DATACENTER would stop at its fence."},
+    {"fence_overdue", "The fence of DATACENTER has not succeeded within DURATION, so the failover to DATACENTER waits."},
+    {"promote_failed", "The database in DATACENTER is the primary, but writes may fail there."},
+    {"dead_member", "The store in DATACENTER works, but has lost COUNT: REASON."},
+    {"unknown_datacenter", "The name server NODE has the datacenter NAME, which is not configured."},
+    {"frozen", "OPERATOR has frozen it."},
+    {"hold_window", "The rules hold changes until TIME (hold window NAME)."},
+    {"drill", "OPERATOR is simulating the loss of DATACENTER."},
+    {"weights_overdue", "The weights WEIGHTS expired at TIME. They stay until a site with a configured weight is healthy."},
+    {"weights_conflict", "The weights WEIGHTS by OPERATOR were discarded. They were set while the name servers could not reach each other."},
+    {"self_doubt", "Nearly all probes time out, so this name server may be isolated. Timeouts cause no failover."},
+    {"references_silent", "None of the references responds (self_doubt.references)."},
+    {"own_fault", "Fairway cannot check TARGET, by a fault of this machine: REASON."},
+    {"probes_delayed", "The check CHECK of TARGET waits for other probes and cannot keep its interval, so failures are detected later."},
+    {"configuration", "An older configuration is in force, because FILE was refused: REASON."},
+    {"configuration_copy", "Fairway cannot save a copy of its configuration."},
+    {"data_file", "The previous data of clients stay in use: REASON."},
+    {"listen_address", "This machine does not have ADDRESS of KEY. Fairway serves an address as soon as it is assigned."},
+    {"kubernetes_joins", "Kubernetes objects cannot join or leave services: REASON."},
+    {"team_names", "The names of the team NAME cannot be saved: REASON."},
+    {"team_copy", "This name server lacks names of the team NAME, so it answers SERVFAIL for them and offers no transfer of their zone."},
+    {"store", "The journal fails: REASON."},
+    {"state_gone", "FILE was removed or replaced while Fairway uses it."},
+    {"state_set_aside", "RECORDS that this version does not know as a whole, because a newer one wrote them."},
+    {"descriptors", "Nearly all of the COUNT descriptors are in use."},
+    {"hook_helper", "The process that runs hooks had died. Another one runs them now."},
+    {"http_host", "A request for the status page by the name NAME was refused."},
+    {"remote_control", "Remote control is off: REASON."},
+    {"remote_certificate", "The certificate of remote control expires on TIME. Remote control needs a valid one."},
+    {"notifications", "Alertmanager at ADDRESS does not accept messages: REASON."},
+    {"clock_wrong", "The clock of this machine is DURATION ahead of those of the web servers that it checks."},
+    {"clock_set", "The clock of this machine was set DURATION ahead."},
+    {"clock_doubt", "By the clock of this machine Fairway has not run for DURATION. If it has, the clock is ahead."},
+    {"signatures", "There are no valid signatures for the zone ZONE, so validating resolvers get no answer here."},
+    {"zone_key", "If the parent zone has a DS record of that key, validating resolvers answer SERVFAIL for the whole zone."},
+    {"secondary_behind", "ADDRESS lacks the current version of ZONE."},
+    {"secondary_unreachable", "ADDRESS does not answer queries for the serial of ZONE, so its copy may be outdated."},
+    {"secondary_refuses", "REASON, so it may follow no failover. List that name server as a primary of the zone there."},
+    {"transfer_withheld", "Secondaries get no new version of ZONE."},
+    {"node_lost", "The name server NODE in DATACENTER is unreachable: REASON."},
+    {"cut_off", "This name server reaches too few of the others, and no reference."},
+    {"old_state", "This name server has reached no other one since it started."},
+    {"site_offline", "DATACENTER may have lost the Internet: no reference responds to NODE, but one does to other name servers."},
+    {"seen_differently", "NODE does not reach TARGET. Check the network and firewalls between them."},
+    {"answers_differ_", "NODE gives other answers than this name server for SERVICE."},
+    {"checks_differ_", "NODE checks other targets than this name server: REASON."},
+    {"zones_differ", "NODE differs from this name server in ZONE."},
+    {"keys_differ", "NODE and this name server sign ZONE with no key in common."},
+    {"duplicate_name_", "Two machines, ADDRESS and ADDRESS, use the node name NODE."},
+    {"clock", "The clock of this machine is DURATION behind most of the other name servers."},
+    {"cluster_certificate", "The certificate of this name server expires at TIME. The name servers still accept it."},
+    {"cluster_link", "The cluster link is disabled, so this node is isolated and starts no hooks: REASON."},
+    {"cluster", "Other nodes cannot connect to this node: REASON."},
+    {"runbook", "NODES are all set to run the hooks."},
+    {"shared_records", "This node cannot use etcd: REASON. DNS keeps answering, but no hook starts automatically."},
+    {"etcd_member", "The etcd member ADDRESS is failing: REASON."},
+    });
+    // clang-format on
+    const auto* found = std::ranges::find(texts, name, &Row::first);
+    return found == texts.end() ? std::string_view() : found->second;
+}
+
+} // namespace fairway::policies
