@@ -1,11 +1,11 @@
 // The status page: what the daemon knows, for people. Pure: reports and journal lines in, HTML out.
 #pragma once
 
-#include "daemon/base/traffic.hpp"
 #include "daemon/page/event_index.hpp"
 #include "daemon/page/html.hpp"
 #include "daemon/page/watched.hpp"
 #include "daemon/store/journal_reader.hpp"
+#include "daemon/store/traffic_reader.hpp"
 #include "policies/report/report.hpp"
 
 #include <array>

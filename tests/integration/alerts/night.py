@@ -9,7 +9,7 @@ import typing
 import urllib.parse
 
 from night_world import API, SHOP, WWW, Night
-from world import Lab, check, equal, story, tell, wait_until
+from world import Failure, Lab, check, equal, story, tell, wait_until
 from lab.chromium import CONTRAST
 from lab.nginx import Nginx
 
@@ -45,7 +45,11 @@ class World(Night):
         self.wait_for_other_page(before)
 
     def wait_for_other_page(self, before: str) -> None:
-        wait_until("another page has loaded", lambda: self.browser.js(f"location.href != {json.dumps(before)} && document.readyState == 'complete'"), 20)
+        def has_loaded() -> bool:
+            with contextlib.suppress(Failure):  # a script that meets the navigation is aborted
+                return self.browser.js(f"location.href != {json.dumps(before)} && document.readyState == 'complete'")
+            return False
+        wait_until("another page has loaded", has_loaded, 20)
 
 
 @story("a night passes: eu is drained, east fails, and the daemon is upgraded and stopped for two hours", stop=True)
