@@ -14,7 +14,7 @@ namespace fairway::daemon {
 
 /// A full journal deletes its entries in this order, and within a rank the oldest first.
 enum class JournalRank : std::uint8_t {
-    routine, ///< single transitions, and runs of the preflight hook
+    routine, ///< single transitions, runs of the preflight hook, and the writes of teams
     move,    ///< the failover or failback of one service without a switch
     lasting, ///< switches, hooks, commands, overrides, and what explains a gap in a report
 };
@@ -22,6 +22,7 @@ enum class JournalRank : std::uint8_t {
 /// another expression needs an index of another name.
 inline constexpr std::string_view journal_rank_sql =
     "(CASE WHEN what = 'preflight' AND kind = 2 THEN 0"
+    " WHEN what IN ('names', 'addresses', 'acme') THEN 0"
     " WHEN kind <> 0 OR what GLOB 'switch-*' OR what GLOB 'rejoin-*' OR what GLOB 'override-*'"
     " OR what IN ('cut-off', 'cut-off-over', 'store-recovered') THEN 2"
     " WHEN what IN ('failover', 'failback', 'primary-followed') THEN 1 ELSE 0 END)";
