@@ -436,15 +436,15 @@ bool Aliases::review(Effects& out, Now now) {
     }
     if (realiased_.empty() || now.mono < rebound_ + rebind_pause(realiased_, services())) return false;
     rebound_ = now.mono;
-    rebind(out, now);
+    rebind(now);
     out.aliases = out.members_changed = true;
     return true;
 }
 
 /// The same services, endpoints and checks; other addresses, and so other members.
-void Aliases::rebind(Effects& out, Now now) {
+void Aliases::rebind(Now now) {
     const ModelPtr old = std::exchange(model_, with_addresses(configured_, aliases_));
-    services().store_adapted(*old, out, now);
+    services().store_adapted(*old);
     targets().bind(now);
     voting().convene(now);
     services().follow_new_targets(now);

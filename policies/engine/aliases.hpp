@@ -66,7 +66,7 @@ class Aliases : public Part {
     /// Its addresses go once no client gets them, or their checks fail.
     bool let_go_of_deleted(AliasState& a);
     OperatorMessage trouble_text(const AliasKey& key, const AliasState& a) const;
-    void rebind(Effects& out, Now now);
+    void rebind(Now now);
 
     ModelPtr configured_, model_;
     std::map<AliasKey, AliasState> aliases_;

@@ -61,7 +61,7 @@ void PeerClaims::take_claim(SharedClaim claim, Effects& out, Now now) {
         const SharedClaim own = shared_claim_of(s, model());
         const bool same = own.datacenter == claim.datacenter && is_same_reign(own, claim);
         if (own.datacenter == claim.datacenter) s.pair.confirmed = now.mono;
-        if (same && take_supersessions(s, context(*index, now), claim)) services().update(s, out, now);
+        if (same && take_supersessions(s, context(*index, now), claim)) services().mark(s.index);
         if (supersedes(own, claim)) out.message.records.claims.push_back(own); // The other node was away.
         if (!supersedes(claim, own)) return;
     }
@@ -102,7 +102,6 @@ void PeerClaims::follow_told(ServiceState& s, const SharedClaim& claim, Effects&
     switches().follow_accepted(s, {*to, claim.epoch, claim.system, claim.counted_by}, now);
     take_supersessions(s, context(s.index, now), claim);
     const bool moves = from != claim.datacenter;
-    out.services.push_back(stored(s, model(), now));
     if (!moves) return;
     record_sync().thaw_once(s.index, *to);
     out.transitions.push_back(

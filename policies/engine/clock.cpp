@@ -27,7 +27,7 @@ void Engine::State::leap(std::chrono::milliseconds step, Effects& out, Now now) 
         if (s.running) s.running.shift(step);
         if (s.rejoin) s.rejoin->since += step;
         if (s.diverging_since) *s.diverging_since += step;
-        out.services.push_back(stored(s, model(), now));
+        s.written = unwritten; // The record has the times of the wall clock.
     }
     for (const MemberState& m : targets())
         if (m.health.works.verdict != Readiness::undecided) out.members.push_back(record_of(m, now));

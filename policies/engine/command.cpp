@@ -243,7 +243,7 @@ CommandResult Engine::obey(const Command& given, Effects& out, Now now) {
             st.services().edit(other).freeze.thaw_if(moves && is_frozen(other));
         if (!s.running || !(is_frozen(i) || std::ranges::any_of(followers, is_frozen))) continue;
         s.running.pass_freeze();
-        st.services().update(s, out, now);
+        st.services().mark(s.index);
     }
     return result;
 }

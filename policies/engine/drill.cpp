@@ -191,7 +191,7 @@ void Drill::end_drill(Effects& out, const std::string& why, Severity severity, N
             const std::string& datacenter = model().datacenter_of(model().services[s.index], e).name;
             if (datacenter != drill_->report.datacenter || !s.endpoints[e].out_since) continue;
             s.endpoints[e].forget_outage(); // it never was away: nothing damps it
-            services().update(s, out, now);
+            services().mark(s.index);
         }
     out.transitions.push_back(
         {.change = Change::drill_ended,

@@ -26,7 +26,7 @@ Effects Engine::start(Now now, bool accepted) {
     st.voting().begin_connecting(now);
     Effects all = st.step(now, [&](Effects& out) {
         st.record_sync().join_cluster(out, now);
-        st.overrides().review_freezes(out, now);
+        st.overrides().review_freezes(now);
         if (accepted) st.removed().forget_removed(out, now);
         st.services().mark_all();
     });

@@ -68,7 +68,7 @@ void RecordSync::share_frozen(ServiceState& s, Effects& out) {
         out.message.records.documents.push_back(frozen_document(s, std::move(tag)));
 }
 
-void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document, Effects& out, Now now) {
+void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document, Now now) {
     ServiceState& s = services().edit(index);
     const ServiceContext c = context(index, now);
     if (!freezing_override(c) || (s.frozen && document.order <= s.freeze.order)) return;
@@ -100,7 +100,7 @@ void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document,
     }
     s.start.decide();
     s.freeze.end_thaw();
-    services().update(s, out, now);
+    services().mark(s.index);
 }
 
 /// What a person has ordered with --while-frozen passes the same freeze on every node.

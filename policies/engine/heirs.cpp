@@ -91,7 +91,7 @@ void RemovedServices::pass_on(const Legacy& legacy, ServiceState removed, Effect
     inherit(heir, c, std::move(removed));
     peer_switches().pass_copies(legacy.title, heir.index);
     services().note_database(heir.index, now);
-    services().update(heir, out, now);
+    services().mark(heir.index);
 }
 
 void RemovedServices::abandon(const Legacy& legacy, Now now) {

@@ -15,13 +15,10 @@
 namespace fairway::policies {
 
 /// Every service of the database has to know that it is Fairway that moves the primary there (L13).
-void Switches::note_promotion(ServiceIndex index, const std::string& datacenter, bool begun, Effects& out,
-                              Now now) {
+void Switches::note_promotion(ServiceIndex index, const std::string& datacenter, bool begun, Now now) {
     const auto note = [&](ServiceIndex s) {
         const auto e = model().endpoint_in(model().services[s], datacenter);
-        if (!e || !expect_promotion(services().edit(s), *e, begun)) return false;
-        out.services.push_back(stored(services()[s], model(), now));
-        return true;
+        return e && expect_promotion(services().edit(s), *e, begun);
     };
     if (note(index))
         for (const ServiceIndex other : sharing_database(services()[index], context(index, now))) note(other);
@@ -48,7 +45,7 @@ void Switches::settle_rejoin(const ServiceState& s, Effects& out, Now now) {
         event.subject = (planned ? other : s).rejoin->switch_id;
         if (planned) other.rejoin.reset();
         other.endpoints[*e].owes_rejoin = false;
-        services().update(other, out, now);
+        services().mark(other.index);
     }
 }
 
@@ -62,19 +59,18 @@ void Switches::take_hook_result(const HookResult& result, Effects& out, Now now)
         s.rejoin->switch_id == result.switch_id) {
         if (result.ok) settle_rejoin(s, out, now);
         out.transitions.push_back(rejoin_ended(s, model().services[*index], result, now));
-        out.services.push_back(stored(s, model(), now));
         return;
     }
     const ServiceContext c = context(*index, now);
+    const auto edit = [this](ServiceIndex other) -> ServiceState& { return services().edit(other); };
     if (result.step == Hook::Step::preflight && !result.barred)
-        for (const ServiceIndex other : preflight_ended(services().edit_all(), s, c, result, out))
-            services().mark(other);
+        for (const ServiceIndex other : preflight_ended(edit, s, c, result, out)) services().mark(other);
     if (!s.running) return;
     const auto claims = claims_of(s, c);
     const bool promoted = s.running->promotion_begun();
     RunbookStep step = s.running.hook_ended(result, runbook_view(s, c, claims));
     std::ranges::move(step.transitions, std::back_inserter(out.transitions));
-    if (promoted && !s.running->promotion_begun()) note_promotion(*index, s.running->to, false, out, now);
+    if (promoted && !s.running->promotion_begun()) note_promotion(*index, s.running->to, false, now);
     if (promoted && result.ok && !result.warnings.empty()) note_relaxed(s, c, result.warnings.back(), out);
     if (result.ok && result.step == Hook::Step::promote && s.running->accepts_unknown()) {
         believe_promotion(*index, s.running->to, out, now);
@@ -89,7 +85,6 @@ void Switches::take_hook_result(const HookResult& result, Effects& out, Now now)
         note_end(s, c, end_of(*s.running, out.transitions.back().reason, now.wall));
         s.running.end();
     }
-    if (step.changed) out.services.push_back(stored(s, model(), now));
 }
 
 std::vector<std::string> Engine::locks_of(const std::string& service, Now now) const {

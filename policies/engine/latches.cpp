@@ -66,7 +66,7 @@ void RecordSync::take_latch(NodeIndex from, const SharedLatch& latch, Effects& o
     if (of_etcd) return;
     if (latch.refutes) voting().note_refutation(now);
     if (!latch.refutes || !s.latch.provisional || std::exchange(s.latch.provisional->refuted, true)) return;
-    services().update(s, out, now);
+    services().mark(s.index);
 }
 
 /// The higher number counts; of two sites with the same number the one that comes first in the order.
@@ -87,14 +87,14 @@ void RecordSync::take_agreed_place(ServiceState& s, const SharedLatch& latch, Ef
         const bool was_unmoved = moves == 0;
         moves = std::max<std::uint64_t>(moves, 1);
         s.latch.moves = std::max(s.latch.moves, moves + (s.latch.provisional ? 1 : 0));
-        if (was_unmoved) services().update(s, out, now);
+        if (was_unmoved) services().mark(s.index);
         out.message.records.latches.push_back(shared_latch_of(s, model()));
         return;
     }
     if (s.running) s.running.note_overtaken(); // this node was away, and the others have gone on
     s.latch.provisional.reset();
     s.latch.moves = latch.moves;
-    follow_latch(s, *to, out, now);
+    follow_latch(s, *to, now);
 }
 
 /// A majority that finds the agreed place healthy refutes the move. Without one the higher number counts.
@@ -138,20 +138,20 @@ void RecordSync::take_provisional_place(NodeIndex from, ServiceState& s, const S
         if (!s.latch.provisional) s.latch.provisional = {*agreed, latch.moves};
         if (s.latch.active != to) s.latch.backers = 0;
         s.latch.moves = theirs;
-        follow_latch(s, *to, out, now);
+        follow_latch(s, *to, now);
         out.message.records.latches.push_back(shared_latch_of(s, model()));
     }
     if (s.latch.active == to) s.latch.backers |= only(from);
     services().mark(s.index);
 }
 
-void RecordSync::follow_latch(ServiceState& s, EndpointIndex to, Effects& out, Now now) {
+void RecordSync::follow_latch(ServiceState& s, EndpointIndex to, Now now) {
     if (s.latch.active != to) {
         s.latch.place(to, now.mono);
         s.latch.awaiting_failback = s.first_place.unsure = false;
         if (s.latch.moves > 0 && !s.latch.provisional) thaw_once(s.index, to);
     }
-    services().update(s, out, now);
+    services().mark(s.index);
 }
 
 } // namespace fairway::policies

@@ -56,8 +56,8 @@ void Voting::take_message(NodeIndex from, const NodeMessage& message, Effects& o
     for (const Observation& seen : message.votes.seen) targets().take_sight(seen, out, now);
     take_announcement(from, message);
     record_sync().take_records(from, message.records, message.whole, out, now);
-    for (const SharedHold& hold : message.holds) peer_switches().take_hold(hold, out, now);
-    peer_switches().take_switches(from, message, out, now);
+    for (const SharedHold& hold : message.holds) peer_switches().take_hold(hold, now);
+    peer_switches().take_switches(from, message, now);
     record_sync().take_progress(message.records, now);
     std::ranges::sort(touched);
     const auto rest = std::ranges::unique(touched);

@@ -320,7 +320,7 @@ CommandResult Overrides::run(const SetOverride& set, const std::string& who, Eff
         result.message += " until an operator ends the override";
     result.message += until_text(o, now.wall) + replaced + others_do(o) + failover_notice(without_standby);
     log_override(o, Change::override_set, deed(o, o.scope.to_string(), now.wall), out, now);
-    if (o.kind == Override::Kind::freeze) review_freezes(out, now);
+    if (o.kind == Override::Kind::freeze) review_freezes(now);
     services().mark(o.scope);
     return result;
 }
@@ -382,7 +382,7 @@ CommandResult Overrides::run(const EndOverride& end, const std::string& who, Eff
     overrides_.erase(it);
     out.overrides = true;
     review_rests(out, now);
-    if (end.kind == freeze) review_freezes(out, now);
+    if (end.kind == freeze) review_freezes(now);
     services().mark(scope);
     return result;
 }
@@ -412,12 +412,12 @@ void Overrides::expire_overrides(Effects& out, Now now) {
     review_rests(out, now);
     const bool drilled = std::ranges::count(overrides_, Override::Kind::drill, &Override::kind) > 0;
     if (drill().is_running() && !drilled) drill().end_drill(out, "it has expired", Severity::info, now);
-    if (thaws) review_freezes(out, now);
+    if (thaws) review_freezes(now);
 }
 
 /// A switch that stopped between its fence and its promotion would leave the database without a primary
 /// (L19).
-void Overrides::let_fenced_switch_pass(ServiceIndex frozen, Effects& out, Now now) {
+void Overrides::let_fenced_switch_pass(ServiceIndex frozen, Now now) {
     const ServiceContext c = context(frozen, now);
     const auto fenced = find_switch(services()[frozen], c, [&](const Operation<Switch>& w) {
         return !w.copy && w->is_past_fence() && moves_with(services()[frozen], c, *w.initiator);
@@ -425,10 +425,9 @@ void Overrides::let_fenced_switch_pass(ServiceIndex frozen, Effects& out, Now no
     if (!fenced) return;
     ServiceState& initiator = services().edit(fenced.initiator->index);
     initiator.running.pass_freeze();
-    out.services.push_back(stored(initiator, model(), now));
 }
 
-void Overrides::review_freezes(Effects& out, Now now) {
+void Overrides::review_freezes(Now now) {
     constexpr auto freeze_arrives_within = 2s;
     const DrillReport* last_drill = drill().report();
     for (ServiceIndex index = 0; index < services().size(); ++index) {
@@ -445,14 +444,13 @@ void Overrides::review_freezes(Effects& out, Now now) {
             const bool in_time = !votes() || (now.wall - order->since < freeze_arrives_within && !drilled);
             s.frozen = s.plan;
             s.freeze.begin(in_time);
-            let_fenced_switch_pass(s.index, out, now);
+            let_fenced_switch_pass(s.index, now);
         } else {
             s.frozen.reset();
             // Thawed by the start itself, before anything was seen: the plan stays until it is decided anew
             // (L20).
             if (now.mono - s.born < 10s) s.start.reopen(true);
         }
-        out.services.push_back(stored(s, model(), now));
     }
 }
 

@@ -28,7 +28,7 @@ class Overrides : public Part {
     CommandResult run(const EndOverride& end, const std::string& who, Effects& out, Now now);
     void expire_overrides(Effects& out, Now now);
     /// Freezes and thaws the services as the overrides demand.
-    void review_freezes(Effects& out, Now now);
+    void review_freezes(Now now);
     void quiet_maintenance(Effects& out, Now now) const;
     void rename_overrides(const Renamed& names, Effects& out, Now now);
     void add_drill(const Override& o, Effects& out);
@@ -63,7 +63,7 @@ class Overrides : public Part {
     // override.cpp
     std::string others_do(const Override& o) const;
     std::string held_by_another(const Scope& scope, Now now) const;
-    void let_fenced_switch_pass(ServiceIndex frozen, Effects& out, Now now);
+    void let_fenced_switch_pass(ServiceIndex frozen, Now now);
 
     // override_times.cpp
     void await_clock(std::chrono::milliseconds absence, Now now);

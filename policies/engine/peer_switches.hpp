@@ -24,8 +24,8 @@ class PeerSwitches : public Part {
     void share_switch(ServiceIndex index, Effects& out, Now now);
     void tell_holds(NodeMessage& all, Now now) const;
     /// An endpoint flaps on another node.
-    void take_hold(const SharedHold& hold, Effects& out, Now now);
-    void take_switches(NodeIndex from, const NodeMessage& message, Effects& out, Now now);
+    void take_hold(const SharedHold& hold, Now now);
+    void take_switches(NodeIndex from, const NodeMessage& message, Now now);
     void tell_switches(NodeMessage& all, Now now) const;
     void report_switches(Report& r, Now now) const;
     /// The heir takes the copies of a removed service's operations.
@@ -37,7 +37,7 @@ class PeerSwitches : public Part {
 
   private:
     // switch_records.cpp
-    void share_ends(ServiceState& s, Effects& out, Now now);
+    void share_ends(ServiceState& s, Effects& out);
     void share_progress(const ServiceState& s, Effects& out);
 
     // switches.cpp

@@ -47,7 +47,7 @@ void RecordSync::take_records(NodeIndex from, const RecordSet& records, bool who
     take_latches(from, records.latches, out, now);
     for (const SharedClaim& claim : records.claims) peer_claims().take_claim(claim, out, now);
     each_document(records, "frozen/", model(),
-                  [&](ServiceIndex s, const SharedDocument& d) { take_frozen(s, d, out, now); });
+                  [&](ServiceIndex s, const SharedDocument& d) { take_frozen(s, d, now); });
     each_document(records, "ends/", model(), [&](ServiceIndex s, const SharedDocument& d) {
         peer_switches().take_ends(s, d, out, now);
     });

@@ -30,7 +30,7 @@ class RecordSync : public Part {
     /// Empty: there is nothing to share.
     std::string freeze_tag(const ServiceState& s) const;
     SharedDocument frozen_document(const ServiceState& s, std::string tag) const;
-    void take_frozen(ServiceIndex index, const SharedDocument& document, Effects& out, Now now);
+    void take_frozen(ServiceIndex index, const SharedDocument& document, Now now);
 
     // latches.cpp
     void add_latches(RecordSet& all) const;
@@ -39,7 +39,7 @@ class RecordSync : public Part {
     void take_agreed_place(ServiceState& s, const SharedLatch& latch, Effects& out, Now now);
     void take_provisional_place(NodeIndex from, ServiceState& s, const SharedLatch& latch, Effects& out,
                                 Now now);
-    void follow_latch(ServiceState& s, EndpointIndex to, Effects& out, Now now);
+    void follow_latch(ServiceState& s, EndpointIndex to, Now now);
 };
 
 } // namespace fairway::policies

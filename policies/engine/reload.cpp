@@ -208,7 +208,7 @@ void Engine::State::take_over(BoundModel next, bool reload, Effects& out, Now no
     drill().spare_new_services(*old);
     doubt().review(out, now);
     out.append(settle(now));
-    services().store_adapted(*old, out, now);
+    services().store_adapted(*old);
     tell_reloaded(out, *old, old_sites, model(), services(), reload, now);
 }
 

@@ -60,7 +60,7 @@ void RemovedServices::forget_removed(Effects& out, Now now) {
         if (!renamed) bequeath(title, record, out, now);
         if (renamed)
             for (const ServiceIndex s : services().in_scope({.service = parsed->name.to_string()}))
-                out.services.push_back(stored(services()[s], model(), now));
+                services().edit(s).written = unwritten;
         if (const auto claim = renamed ? std::nullopt : claim_in(record)) {
             std::erase_if(former_primaries_,
                           [&](const SharedClaim& c) { return c.service == claim->service; });

@@ -60,6 +60,7 @@ std::vector<ServiceState> Services::adopt(const std::optional<Handover>& models,
         return {};
     }
     auto old = std::exchange(services_, {});
+    edited_.clear(); // They get other numbers, and all take a turn.
     services_.reserve(model().services.size());
     for (ServiceIndex s = 0; s < model().services.size(); ++s) {
         if (const auto o = models ? predecessor(models->before, model().services[s]) : std::nullopt) {
@@ -68,6 +69,7 @@ std::vector<ServiceState> Services::adopt(const std::optional<Handover>& models,
             removed().forget_kept_record(model().services[s].title());
         } else {
             services_.push_back(fresh_state(s, model(), now.mono));
+            services_.back().written = digest_of(services_.back(), model()); // It needs no record yet.
             if (models) removed().recall(services_.back(), now);
         }
     }
@@ -94,6 +96,7 @@ void Services::follow_new_targets(Now now) {
 
 void Services::restore_record(ServiceState& s, const Stored& record, Now now) const {
     policies::restore(s, record, model(), now, datacenter_names().translation(), &plans_);
+    s.written = digest_of(s, model());
 }
 
 void Services::restore(const Restored& restored, bool warm, std::optional<std::chrono::milliseconds> absence,
@@ -114,13 +117,13 @@ void Services::restore(const Restored& restored, bool warm, std::optional<std::c
 
 /// A start recognizes a renamed datacenter by the layout in the records, so that has to be the current one.
 /// A frozen plan also changes with the classes of the clients.
-void Services::store_adapted(const Model& old, Effects& out, Now now) const {
+void Services::store_adapted(const Model& old) {
     for (const ServiceState& s : services_) {
         const Service& service = model().services[s.index];
         const auto before = old.find_titled(service.title());
         const bool is_reassigned = s.frozen && !old.clients.is(model().clients);
         if (before && (is_reassigned || !keeps_layout(old, old.services[*before], model(), service)))
-            out.services.push_back(stored(s, model(), now));
+            edit(s.index).written = unwritten;
     }
 }
 

@@ -68,11 +68,6 @@ void Services::mark(const Scope& scope) {
     for (const ServiceIndex s : in_scope(scope)) mark(s);
 }
 
-void Services::update(const ServiceState& s, Effects& out, Now now) {
-    out.services.push_back(stored(s, model(), now));
-    mark(s.index);
-}
-
 void Services::stir(const MemberState& m, Now now) {
     for (const ServiceIndex s : m.services) {
         const auto group = model().services[s].group;
@@ -100,11 +95,12 @@ void Services::wake_followers(ServiceState& s, Now now) {
 
 void Services::after_turn(ServiceIndex s, Effects& out, Now now) {
     last_turns_[s] = ++turns_taken_;
+    if (!services_[s].fault_of_ours) edited_.push_back(s); // A turn that was broken off leaves no record.
     if (services_[s].due) dues_.insert({*services_[s].due, s});
     note_state(users_, services_[s], context(s, now));
     databases_.note(services_[s], context(s, now));
     if (const auto& w = services_[s].running; w && w->promotion_begun())
-        switches().note_promotion(s, w->to, true, out, now);
+        switches().note_promotion(s, w->to, true, now);
     wake_followers(services_[s], now);
     peer_switches().share_switch(s, out, now);
     record_sync().share_frozen(services_[s], out);
@@ -174,6 +170,28 @@ Effects Services::turns(Now now) {
 void Services::publish_all(Effects& out) const {
     out.plans.clear();
     for (const ServiceState& s : services_) out.plans.push_back(s.index);
+}
+
+std::span<ServiceState> Services::edit_all() {
+    for (const ServiceState& s : services_) edited_.push_back(s.index);
+    return services_;
+}
+
+void Services::store_changed(Effects& out, Now now) {
+    if (edited_.empty()) return;
+    std::ranges::sort(edited_);
+    edited_.erase(std::ranges::unique(edited_).begin(), edited_.end());
+    for (const ServiceIndex index : edited_) {
+        ServiceState& s = services_[index];
+        const RecordDigest digest = digest_of(s, model());
+        if (std::exchange(s.written, digest) != digest) out.services.push_back(stored(s, model(), now));
+    }
+    edited_.clear();
+}
+
+void Services::store_all(Effects& out, Now now) {
+    for (ServiceState& s : edit_all()) s.written = unwritten;
+    store_changed(out, now);
 }
 
 void Services::mark_due(Now now) {

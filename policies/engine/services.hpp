@@ -15,9 +15,12 @@ class Services : public Part {
     auto begin() const { return services_.begin(); }
     auto end() const { return services_.end(); }
     std::size_t size() const { return services_.size(); }
-    /// For a change between two turns.
-    ServiceState& edit(ServiceIndex s) { return services_[s]; }
-    std::span<ServiceState> edit_all() { return services_; }
+    /// For any change. At the end of the step, the service is stored if its record has changed.
+    ServiceState& edit(ServiceIndex s) {
+        edited_.push_back(s);
+        return services_[s];
+    }
+    std::span<ServiceState> edit_all();
     const Databases& databases() const { return databases_; }
     bool is_served_in(DatacenterIndex d, ServiceIndex s) const { return users_.served[d].contains(s); }
     std::span<const ServiceIndex> marked() const { return marked_; }
@@ -54,7 +57,7 @@ class Services : public Part {
     void restore_record(ServiceState& s, const Stored& record, Now now) const;
     void restore(const Restored& restored, bool warm, std::optional<std::chrono::milliseconds> absence,
                  Now now);
-    void store_adapted(const Model& old, Effects& out, Now now) const;
+    void store_adapted(const Model& old);
 
     // service_alarms.cpp
     void review_readiness(Now now);
@@ -70,8 +73,6 @@ class Services : public Part {
     void mark(ServiceIndex s);
     void mark(const MemberState& m);
     void mark(const Scope& scope);
-    /// Stores the service and marks it.
-    void update(const ServiceState& s, Effects& out, Now now);
     /// Like mark(), but a large group may finish its pause first.
     void stir(const MemberState& m, Now now);
     /// Marks the service, and the others of its database.
@@ -80,6 +81,8 @@ class Services : public Part {
     /// Every marked service takes a turn.
     Effects turns(Now now);
     void publish_all(Effects& out) const;
+    void store_changed(Effects& out, Now now);
+    void store_all(Effects& out, Now now);
     void mark_due(Now now);
     /// Forgets the turns under way, and marks all services.
     void restart_turns();
@@ -100,6 +103,7 @@ class Services : public Part {
     Effects turn_together(const Group& group, Now now);
 
     std::vector<ServiceState> services_;
+    std::vector<ServiceIndex> edited_;                ///< in this step; some are there twice
     std::vector<ServiceIndex> marked_;                ///< They will take a turn.
     std::vector<char> dirty_;                         ///< by service: it is in `marked_`
     std::set<std::pair<Instant, ServiceIndex>> dues_; ///< ServiceState::due of all that have one

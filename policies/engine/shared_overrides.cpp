@@ -262,7 +262,7 @@ void Overrides::take_overrides(std::span<const Override> theirs, bool whole, Eff
     if (!news) return;
     out.overrides = true;
     review_rests(out, now);
-    review_freezes(out, now);
+    review_freezes(now);
 }
 
 namespace {

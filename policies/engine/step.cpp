@@ -20,6 +20,7 @@ void Engine::State::end_step(Effects& out, Now now) {
         overrides().quiet_maintenance(out, now);
     }
     drill().mark_transitions(out);
+    services().store_changed(out, now);
 }
 
 /// The effects of the turns that were under way are lost, so everything is published and stored again. The
@@ -27,7 +28,7 @@ void Engine::State::end_step(Effects& out, Now now) {
 void Engine::State::break_off(const Mistake& mistake, Effects& out, Now now) {
     reporter().note_mistake(mistake, out, now);
     services().restart_turns();
-    for (const ServiceState& s : services()) out.services.push_back(stored(s, model(), now));
+    services().store_all(out, now);
     out.overrides = true;
     services().publish_all(out);
 }

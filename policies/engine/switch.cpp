@@ -80,7 +80,7 @@ void Switches::end_damping(ServiceIndex index, EndpointIndex e, Effects& out, No
         if (!delays.is_damping()) return;
         delays.end_damping();
         if (votes()) out.message.holds.push_back({its.service.title(), its.datacenter(there)});
-        services().update(services()[member], out, now);
+        services().mark(member);
     });
 }
 
@@ -110,7 +110,7 @@ CommandResult Switches::request_switch(ServiceIndex index, SwitchCause cause, En
     end_damping(index, to, out, now);
     s.pair.cleared_switch = draft.no_loss() ? "" : draft.id; // An operator's failover needs no peer.
     s.running.begin(std::move(draft));
-    services().update(s, out, now);
+    services().mark(s.index);
     Transition& t =
         add_transition(out.transitions, c, Change::switch_started, Severity::info, s.running->origin.reason);
     t.subject = s.running->id;
@@ -172,7 +172,7 @@ void Switches::accept_claim(ServiceIndex index, EndpointIndex to, const std::str
     follow_accepted(s, {to, claim.epoch, claim.system, claim.counted_by}, now);
     s.pair = after_accepted_claim(s, context(index, now), to);
     peer_claims().share_claim(s, out);
-    services().update(s, out, now);
+    services().mark(s.index);
     Transition& t =
         add_transition(out.transitions, context(index, now), Change::primary_followed, Severity::warning,
                        who + " has confirmed that the database in " + dc + " is the primary.");
@@ -217,7 +217,7 @@ CommandResult Switches::run(const Approve& a, const std::string& who, Effects& o
             s.running.approve(who, runbook_view(s, c, claims_of(s, c)), flags, without_cluster);
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
         out.hooks.insert(out.hooks.end(), step.hooks.begin(), step.hooks.end());
-        services().update(s, out, now);
+        services().mark(s.index);
         return {.accepted = true,
                 .message = "switch " + a.switch_id + " continues. To watch it: fairwayctl status"};
     }
@@ -278,7 +278,7 @@ CommandResult Switches::run(const Preflight& p, const std::string&, Effects&, No
     return {.accepted = true, .message = "the preflight hook of " + c.service.title() + " runs"};
 }
 
-CommandResult Switches::run(const RetryRejoin& r, const std::string&, Effects& out, Now now) {
+CommandResult Switches::run(const RetryRejoin& r, const std::string&, Effects&, Now now) {
     const auto index = services().moved_by(r.service);
     if (!index) return refused(not_one(model(), r.service));
     ServiceState& s = services().edit(*index);
@@ -294,7 +294,7 @@ CommandResult Switches::run(const RetryRejoin& r, const std::string&, Effects& o
     rejoin->failure.clear();
     s.rejoin = std::move(rejoin);
     s.rejoin_hook.end_pause();
-    services().update(s, out, now);
+    services().mark(s.index);
     return {.accepted = true,
             .message = "the rejoin hook runs for " + site + ". To watch it: fairwayctl status"};
 }
@@ -307,7 +307,7 @@ CommandResult Switches::run(const Abort& a, const std::string& who, Effects& out
     if (const std::string why = refusal(a, s, c); !why.empty()) return refused(why);
     if (!s.running) {
         end_failed_promotion(s, c, who + " has confirmed that the promotion is complete");
-        services().update(s, out, now);
+        services().mark(s.index);
         return {.accepted = true,
                 .message = "the alarm about the failed promotion has ended. No hook has run"};
     }
@@ -318,7 +318,7 @@ CommandResult Switches::run(const Abort& a, const std::string& who, Effects& out
             s.running.roll_back(who + " has aborted the switch", runbook_view(s, c, claims_of(s, c)));
         std::ranges::move(step.transitions, std::back_inserter(out.transitions));
         const Blockers in_the_way = blockers(GateStep::unfence, *s.running, {s, c, claims_of(s, c)});
-        services().update(s, out, now);
+        services().mark(s.index);
         const Blocker* b = foremost(in_the_way);
         if (b && b->hold == Blocker::Hold::asks)
             return {.accepted = true,
@@ -330,7 +330,7 @@ CommandResult Switches::run(const Abort& a, const std::string& who, Effects& out
     }
     note_abort(s, c, who + " has aborted the switch.", out);
     s.running.end();
-    services().update(s, out, now);
+    services().mark(s.index);
     return {.accepted = true,
             .message = "switch " + id + " is aborted. " +
                        (untouched ? "Nothing was changed" : "Manually undo what its hooks did")};

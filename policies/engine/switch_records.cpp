@@ -7,7 +7,7 @@
 
 namespace fairway::policies {
 
-void PeerSwitches::share_ends(ServiceState& s, Effects& out, Now now) {
+void PeerSwitches::share_ends(ServiceState& s, Effects& out) {
     const auto elsewhere = operations_.switches.find(model().services[s.index].title());
     if (elsewhere != operations_.switches.end() && votes().orphaned(elsewhere->second))
         operations_.switches.erase(elsewhere); // it was taken over and has ended in one turn
@@ -16,7 +16,6 @@ void PeerSwitches::share_ends(ServiceState& s, Effects& out, Now now) {
         end.serial = s.history.ends.empty() ? 1 : s.history.ends.back().serial + 1;
         keep_end(s.history.ends, std::move(end));
     }
-    out.services.push_back(stored(s, model(), now));
     out.message.records.documents.push_back(ends_document(s));
 }
 
@@ -56,7 +55,7 @@ void PeerSwitches::take_ends(ServiceIndex index, const SharedDocument& document,
     const auto elsewhere = operations_.switches.find(title);
     if (elsewhere != operations_.switches.end() && ended_by(elsewhere->second.is, s))
         operations_.switches.erase(elsewhere);
-    services().update(s, out, now);
+    services().mark(s.index);
 }
 
 std::optional<SharedDocument> PeerSwitches::progress_document(const ServiceState& s) const {

@@ -65,7 +65,7 @@ void move_copy(auto& copies, const std::string& from, const std::string& to) {
 void PeerSwitches::share_switch(ServiceIndex index, Effects& out, Now now) {
     ServiceState& s = services().edit(index);
     if (!votes()) return s.history.untold.clear();
-    if (!s.history.untold.empty()) share_ends(s, out, now);
+    if (!s.history.untold.empty()) share_ends(s, out);
     if (s.running || s.rejoin) { // what was taken over is here now
         const std::string title = model().services[index].title();
         const auto rejoin = operations_.rejoins.find(title);
@@ -106,7 +106,7 @@ void PeerSwitches::tell_holds(NodeMessage& all, Now now) const {
 
 /// The longest time counts for all: a node that was cut off has not seen the endpoint fail (L23).
 /// No time at all means that the endpoint was a last resort there, which ends its damping (L10).
-void PeerSwitches::take_hold(const SharedHold& hold, Effects& out, Now now) {
+void PeerSwitches::take_hold(const SharedHold& hold, Now now) {
     const auto index = model().find_titled(hold.service);
     const auto e = index ? model().endpoint_in(model().services[*index],
                                                name_now(datacenter_names().translation(), hold.datacenter))
@@ -117,14 +117,12 @@ void PeerSwitches::take_hold(const SharedHold& hold, Effects& out, Now now) {
         drill().report()->datacenter == name_now(datacenter_names().translation(), hold.datacenter))
         return;
     EndpointState& state = services().edit(*index).endpoints[*e];
-    const Damping before = state.delays.damping;
     if (hold.left > Duration{}) state.delays.hold_until(now.mono + std::min(hold.left, calm_after));
     else state.delays.end_damping();
-    if (state.delays.damping == before) services().mark(*index);
-    else services().update(services()[*index], out, now);
+    services().mark(*index);
 }
 
-void PeerSwitches::take_switches(NodeIndex from, const NodeMessage& message, Effects& out, Now now) {
+void PeerSwitches::take_switches(NodeIndex from, const NodeMessage& message, Now now) {
     const auto reconsider = [&](const std::string& service) {
         const auto index = model().find_titled(service);
         if (!index) return;
@@ -171,7 +169,7 @@ void PeerSwitches::take_switches(NodeIndex from, const NodeMessage& message, Eff
             shift(*is, ahead);
             if (index && is->step() <= SwitchStep::await_role &&
                 void_reason(*is, services()[*index], context(*index, now)).empty())
-                switches().note_promotion(*index, is->to, is->promotion_begun(), out, now);
+                switches().note_promotion(*index, is->to, is->promotion_begun(), now);
             operations_.switches.insert_or_assign(service, Assembly::Elsewhere{from, std::move(*is)});
         } else if (known != operations_.switches.end() && known->second.node == from)
             operations_.switches.erase(known);

@@ -10,7 +10,7 @@ namespace fairway::policies {
 class Switches : public Part {
   public:
     // hook_results.cpp
-    void note_promotion(ServiceIndex index, const std::string& datacenter, bool begun, Effects& out, Now now);
+    void note_promotion(ServiceIndex index, const std::string& datacenter, bool begun, Now now);
     void take_hook_result(const HookResult& result, Effects& out, Now now);
 
     // switch.cpp

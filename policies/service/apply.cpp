@@ -95,9 +95,7 @@ void apply(Turn& t, PrimaryPresence&& d) {
     t.s.absence.unclaimed_since = d.unclaimed_since;
     t.latched |= d.durable;
     t.news |= d.news;
-    if (!d.fault) return;
-    t.s.fault = std::move(d.fault);
-    t.noted = true;
+    if (d.fault) t.s.fault = std::move(d.fault);
 }
 
 void apply(Turn& t, FollowedSiteHealth&& d) {
@@ -106,12 +104,8 @@ void apply(Turn& t, FollowedSiteHealth&& d) {
     apply(t, std::move(d.notes));
     update_condition(t.s.site_faults.partial_failure, d.partial_failure, t.c.now.mono);
     t.s.site_faults.unreadable = d.unreadable;
-    t.noted |= d.site.losses != t.s.site.losses;
     t.s.site = std::move(d.site);
-    if (t.s.history.unproven && is_serving(t.s, t.c)) {
-        t.s.history.unproven = false;
-        t.noted = true;
-    }
+    if (t.s.history.unproven && is_serving(t.s, t.c)) t.s.history.unproven = false;
 }
 
 void apply(Turn& t, SwitchDecision&& d) {
@@ -153,10 +147,9 @@ void apply(Turn& t, const LatchDecision::Move& move) {
 void apply(Turn& t, LatchDecision&& d) {
     expect(!d.first || (!t.s.latch.active && !d.move), "only a service without a place gets its first one");
     apply(t, std::move(d.notes));
-    t.noted |= std::exchange(t.s.latch.awaiting_failback, d.awaiting_failback) != d.awaiting_failback;
+    t.s.latch.awaiting_failback = d.awaiting_failback;
     if (d.confirmed) {
         t.s.latch.provisional.reset();
-        t.noted = true;
         if (t.c.votes && t.s.latch.active)
             t.out.message.records.latches.push_back(shared_latch_of(t.s, t.c.model));
     }

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <concepts>
 #include <optional>
 #include <type_traits>
@@ -65,10 +66,29 @@ struct ArchiveContext {
     std::optional<EndpointIndex> site_in(std::string_view datacenter) const;
 };
 
-class Writer {
+/// Takes what a Packed takes, and keeps only a hash of the values.
+struct ValueHash {
+    std::uint64_t value = 0;
+
+    void reserve(std::size_t) {}
+    void add(Packed::FieldName) {}
+    void add(std::nullptr_t) { mix(0x6e756c6c6e756c6c); }
+    void add(Packed::Bracket bracket) { mix(~static_cast<std::uint64_t>(bracket)); }
+    void add(std::integral auto number) { mix(static_cast<std::uint64_t>(number)); }
+    void add(double number) { mix(std::bit_cast<std::uint64_t>(number)); }
+    void add(std::string_view text) { mix(std::hash<std::string_view>{}(text)); }
+
+  private:
+    void mix(std::uint64_t word) {
+        value = (value + word + 1) * 0x9e3779b97f4a7c15;
+        value ^= value >> 32;
+    }
+};
+
+template<class Out> class WriterTo {
   public:
     static constexpr bool reads = false, renumbers = false;
-    explicit Writer(const ArchiveContext& at, std::size_t expected_size = 256) : at_(at) {
+    explicit WriterTo(const ArchiveContext& at, std::size_t expected_size = 256) : at_(at) {
         out_.reserve(expected_size);
         out_.add(Bracket::fields);
     }
@@ -94,7 +114,7 @@ class Writer {
         }
         out_.add(Bracket::end_of_list);
     }
-    Packed all() && {
+    Out all() && {
         out_.add(Bracket::end_of_fields);
         return std::move(out_);
     }
@@ -129,8 +149,10 @@ class Writer {
     }
 
     const ArchiveContext& at_;
-    Packed out_;
+    Out out_;
 };
+using Writer = WriterTo<Packed>;
+using Digester = WriterTo<ValueHash>;
 
 class Reader {
   public:

@@ -32,13 +32,11 @@ std::vector<std::string> evidence_of(const MemberState& m) {
 
 /// Since when automation holds an endpoint out: kept across a restart until it is decided again (L20).
 void note_out(Turn& t, EndpointState& state, bool decided, bool fit) {
-    const auto before = state.out_since;
     const bool kept = !decided && state.since == Instant{};
     const bool in = fit || state.excluded || state.share == 0 || !decided;
     if (in && !kept) state.out_since.reset();
     else if (!in && !state.out_since) // one that never was in counts as out for long (L9)
         state.out_since = state.was_fit ? t.c.now.mono : t.s.born - t.c.model.brake.within;
-    t.noted |= state.was_fit && state.out_since != before;
 }
 
 void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
@@ -59,7 +57,6 @@ void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
     const bool eventual = t.c.service.consistency == Service::Consistency::eventual;
     if (!now.fit && !now.excluded && eventual && !t.c.bound[e].stateful.empty()) {
         t.s.fault = fault_of(t.s, t.c, e, t.fault.value_or(t.c.now.mono));
-        t.noted = true;
         why += risk_text(*t.s.fault);
     }
     t.because(e, std::move(why));
@@ -117,9 +114,7 @@ void force_up(Turn& t, EndpointState& state) {
     state.assessment.healthy.assign(state.assessment.healthy.size(), true);
     state.assessment.lost_v4 = state.assessment.lost_v6 = false;
     state.readiness = both_tiers(state.assessment);
-    if (!state.delays.is_damping()) return;
-    state.delays.end_damping();
-    t.noted = true;
+    if (state.delays.is_damping()) state.delays.end_damping();
 }
 
 /// It serves, or did until a restart that nothing was decided after yet (L20).
@@ -228,10 +223,8 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     expect(!fit || !state.out_since || !decided, "a site that is fit does not count as out");
     if (!changed) return;
     const bool returns = (state.delays.damping.returned == t.c.now.mono || ends_uncounted_outage) && !forced;
-    const auto ramp_step = state.ramp.step;
     if (!fit) state.ramp.end();
     else if (returns && !state.delays.last_resort && !t.c.service.ramp.steps.empty() && !is_used_early_elsewhere(t.c, e, EarlyUse::last_resort)) state.ramp.begin(t.c.now.mono);
-    t.noted |= state.ramp.step != ramp_step;
     t.news |= fit && state.delays.last_resort; // it needs no excuse any more
     state.fit = fit;
     const auto before = std::exchange(state.before, std::nullopt);

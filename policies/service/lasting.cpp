@@ -61,7 +61,8 @@ template<class A, Is<SwitchRecord> S> void describe(A& a, S& s) {
     a("overtaken", s.overtaken);
     a("trail", s.trail);
     a("warnings", s.warnings);
-    a("progress_text", s.progress_text);
+    // It is for the other nodes. A restart ends the hook, so a change is not worth a write.
+    if constexpr (!std::is_same_v<A, Digester>) a("progress_text", s.progress_text);
     a("last_hook", s.last_hook);
     a("service", s.service);
     a("epoch", s.epoch);
@@ -458,6 +459,14 @@ StoredService stored(const ServiceState& s, const Model& model, Now now) {
     describe(writer, s);
     writer("layout", stored_layout(layout_of(model, model.services[s.index])));
     return {title, std::move(writer).all()};
+}
+
+RecordDigest digest_of(const ServiceState& s, const Model& model) {
+    const ArchiveContext at{&model, s.index};
+    Digester digester(at);
+    digester("service", model.services[s.index].title());
+    describe(digester, s);
+    return std::move(digester).all().value | 1;
 }
 
 StoredService stored_switch(const ServiceState& s, const Model& model) {

@@ -20,6 +20,11 @@ struct ServiceState;
 
 StoredService stored(const ServiceState& s, const Model& model, Now now);
 
+/// Equal digests stand for equal records, apart from the layout, the wall clock and the progress of a hook.
+using RecordDigest = std::uint64_t;
+inline constexpr RecordDigest unwritten = 0; ///< No record has it.
+RecordDigest digest_of(const ServiceState& s, const Model& model);
+
 /// Its switch alone, for the other nodes of a cluster, and back.
 StoredService stored_switch(const ServiceState& s, const Model& model);
 std::optional<Switch> switch_in(const Stored& from);

@@ -97,9 +97,10 @@ inline bool movable_here(const EndpointState& e) { return usable_here(e) || e.gr
 struct ServiceState {
     ServiceIndex index = 0; ///< fresh_state() and carry_over() write it.
     Instant born{};         ///< fresh_state(), carry_over() and open_service() note when the opening began.
-    std::optional<Instant> due; ///< Turn::due() and the engine's set_due() request the next turn.
-    Start start;                ///< open_service() advances it, and others call its functions.
-    FirstPlace first_place;     ///< open_service() and the writers of the latch change it.
+    std::optional<Instant> due;       ///< Turn::due() and the engine's set_due() request the next turn.
+    Start start;                      ///< open_service() advances it, and others call its functions.
+    FirstPlace first_place;           ///< open_service() and the writers of the latch change it.
+    RecordDigest written = unwritten; ///< The engine notes the record that it has stored last.
     std::vector<EndpointState> endpoints;
 
     // These members say where the service is.
@@ -242,7 +243,6 @@ struct Turn {
     std::optional<Instant> fault;
     bool latched = false;     ///< something durable changed that the plan rests on
     bool frozen = false;      ///< the plan, the followed site, the latch and the switch stay as they are
-    bool noted = false;       ///< something durable changed that no plan rests on
     bool led = false;         ///< another of its group decides where it is
     bool led_by_role = false; ///< and that one follows the primary
     bool group_split = false; ///< fit somewhere, but nowhere where all of its group are

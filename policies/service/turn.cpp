@@ -78,28 +78,13 @@ void move_latch(Turn& t) {
     if (!t.led) apply(t, judge_latch(t.s, t.c));
 }
 
-/// Something was said that a restart is not to say again.
-bool told(const Effects& out) {
-    using enum Change;
-    constexpr std::array kept{
-        endpoint_fit,      endpoint_unfit,  endpoint_braked, endpoint_pressed,  endpoint_degraded,
-        endpoint_share,    served,          plan_changed,    all_down,          all_down_over,
-        awaiting_failback, redundancy_lost, redundancy_back, objectives_missed, objectives_met};
-    return std::ranges::any_of(out.transitions, [&](const Transition& said) {
-        return std::ranges::find(kept, said.change) != kept.end();
-    });
-}
-
-/// Forgets what held for this turn only, and has the service stored if something durable has changed.
+/// Forgets what held for this turn only.
 Effects close_turn(Turn& t) {
-    for (EndpointState& e : t.s.endpoints) t.noted |= e.delays.end_turn();
+    for (EndpointState& e : t.s.endpoints) e.delays.end_turn();
     t.s.fault_of_ours.reset();
     // The absence of a primary is judged only once the service is served, and no probe may bring a turn.
     if (t.has_opened() && t.c.service.follows_primary() && !t.s.claims.claimed) t.due(t.c.now.mono + 1ms);
-    if (t.latched || t.noted || t.has_opened() || !t.out.services.empty() || told(t.out)) {
-        t.out.services.clear();
-        t.out.services.push_back(stored(t.s, t.c.model, t.c.now));
-    }
+    if (t.latched) t.s.written = unwritten; // Its plan and its hooks wait for the write.
     return std::move(t.out);
 }
 

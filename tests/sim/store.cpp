@@ -97,8 +97,7 @@ void SimStore::check_records(const daemon::StateWrite& write) {
         if (current.packed == written->second.record->packed) continue;
         const std::string changed = differences(written->second.record->fields(), current.fields(), "");
         if (changed.empty()) continue;
-        problem_("the record of " + current.service + " has changed, and was not stored:" + changed +
-                 " (set Turn::latched or Turn::noted)");
+        problem_("the record of " + current.service + " has changed, and was not stored:" + changed);
         written_.erase(written);
     }
 }

@@ -36,7 +36,7 @@ void watch_frozen_outage(Turn& t) {
     std::optional<bool> frozen = s.freeze.outage_began_frozen;
     if (works == Readiness::ready) frozen.reset();
     else if (site && works == Readiness::unready && !frozen) frozen = is_database_frozen(s, t.c, *site);
-    t.noted |= std::exchange(s.freeze.outage_began_frozen, frozen) != frozen;
+    s.freeze.outage_began_frozen = frozen;
 }
 
 void refreeze(Turn& t) {
@@ -44,7 +44,6 @@ void refreeze(Turn& t) {
     if (!s.frozen) return;
     const bool announces = switch_passes_freeze(s, t.c) && s.plan.ttl < s.frozen->ttl;
     if (s.freeze.order > 0 && (announces || !same_but_ttl(*s.frozen, s.plan))) ++s.freeze.order;
-    t.noted |= *s.frozen != s.plan;
     s.frozen = s.plan;
 }
 

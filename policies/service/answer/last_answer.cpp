@@ -82,9 +82,7 @@ void remember_good(Turn& t) {
         if (!k.fails()) good.push_back(k.endpoint);
     std::ranges::sort(good);
     good.erase(std::ranges::unique(good).begin(), good.end()); // one may stand there with several others
-    if (good == t.s.answer.last_good) return;
     t.s.answer.last_good = std::move(good);
-    t.noted = true;
 }
 
 void say_plan(Turn& t, std::string from, const Cause& cause) {
@@ -143,7 +141,6 @@ void answer_frozen(Turn& t) {
     if (t.s.plan == *t.s.frozen) return;
     const AnswerPlan before = std::exchange(t.s.plan, *t.s.frozen);
     t.s.answer.reason = "a freeze holds this answer on the other name servers";
-    t.noted = true;
     tell_plan(t, before, {});
 }
 
@@ -156,17 +153,12 @@ void report_plan(Turn& t, const AnswerPlan& before) {
     // The answer from before the restart keeps its reason.
     const bool confirms = resumes && !t.news && !t.s.answer.reason.empty() &&
                           fingerprint(t.s.plan, t.c) == t.s.answer.fingerprint;
-    if (!confirms && (t.news || resumes || !same_but_ttl(before, t.s.plan))) {
-        t.noted |= t.s.answer.reason != cause.why;
-        t.s.answer.reason = cause.why;
-    }
+    if (!confirms && (t.news || resumes || !same_but_ttl(before, t.s.plan))) t.s.answer.reason = cause.why;
     if (resumes || before != t.s.plan) tell_plan(t, before, cause);
 }
 
 void keep_for_restart(Turn& t) {
-    const auto kept = t.s.start.served() || t.s.plan.undecided ? std::nullopt : std::optional(t.s.plan);
-    t.noted |= t.s.answer.kept != kept;
-    t.s.answer.kept = kept;
+    t.s.answer.kept = t.s.start.served() || t.s.plan.undecided ? std::nullopt : std::optional(t.s.plan);
 }
 
 } // namespace

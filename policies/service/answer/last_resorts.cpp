@@ -119,7 +119,6 @@ void keep_in_use(Turn& t, EndpointIndex e) {
     if (state.work.verdict == Readiness::unready) state.assessment = risen_assessment(t.s, t.c, e);
     if (state.delays.damping.suppressed) end_damping(t, e);
     if (std::exchange(state.delays.last_resort_told, true)) return;
-    t.noted = true;
     t.because(e, "the checks of " + t.datacenter(e) + " pass again, so the service stays there");
 }
 

@@ -199,11 +199,9 @@ void shed_load(Turn& t) {
     if (!t.c.service.load || !t.s.start.served() || t.s.outage.all_down || t.s.running || t.c.doubt) return;
     const auto sites = loaded_sites(t.s, t.c);
     const auto before = t.s.shedding.limits;
-    const Duration lag_before = t.s.shedding.lag;
     const ShedStep step = shed(t.s.shedding, sites, *t.c.service.load, t.c.now.mono);
     for (EndpointIndex e : step.moved) tell_limit(t, e, e < before.size() ? before[e] : 1, sites[e]);
     if (step.due) t.due(*step.due);
-    t.noted |= !step.moved.empty() || t.s.shedding.lag != lag_before;
 }
 
 } // namespace fairway::policies

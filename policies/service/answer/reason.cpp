@@ -138,11 +138,10 @@ void restate_reason(Turn& t) {
     bool is_held = t.s.frozen || (t.s.followed && t.s.claims.claimed);
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) is_held |= ruling_override(t.c, e) != nullptr;
     if (!is_held || t.s.pair.abstains_since) return;
-    const std::string reason = t.s.outage.all_excluded ? all_excluded_text()
-                               : t.s.outage.all_down   ? outage_text(t.s, t.c).text()
-                               : t.s.followed          ? followed_reason(t)
-                                                       : present_reason(t);
-    t.noted |= std::exchange(t.s.answer.reason, reason) != reason;
+    t.s.answer.reason = t.s.outage.all_excluded ? all_excluded_text()
+                        : t.s.outage.all_down   ? outage_text(t.s, t.c).text()
+                        : t.s.followed          ? followed_reason(t)
+                                                : present_reason(t);
 }
 
 } // namespace fairway::policies

@@ -75,7 +75,6 @@ void note_clones(Turn& t) {
     }
     if (std::ranges::equal(servers, t.s.clones)) return;
     t.s.clones.assign(servers.begin(), servers.end());
-    t.noted = true;
 }
 
 } // namespace fairway::policies

@@ -54,17 +54,12 @@ bool awaits_rejoin_hook(const ServiceState& s, const ServiceContext& c, Endpoint
 /// The time limit runs from the end of the promote hook, which may start the application itself.
 void time_start(Turn& t, EndpointState& state) {
     const Instant now = t.c.now.mono;
-    if (!state.cold_start.since) {
-        state.cold_start.since = now;
-        t.noted = true;
-    }
+    if (!state.cold_start.since) state.cold_start.since = now;
     if (state.cold_start.due && now >= *state.cold_start.due) return;
     const Switch* w = open_switch(t.s, t.c).is;
     const bool promotes = w && !w->waits() && w->promotion_begun() && w->step() < SwitchStep::await_role;
-    if (promotes == state.cold_start.due.has_value()) {
+    if (promotes == state.cold_start.due.has_value())
         state.cold_start.due = promotes ? std::nullopt : std::optional(now + t.c.service.start_timeout);
-        t.noted = true;
-    }
     // The end of another service's hook gives this one no turn.
     t.due(state.cold_start.due.value_or(now + 1s));
 }
@@ -126,14 +121,12 @@ void watch_start(Turn& t) {
         const bool cold = is_cold(t.s, t.c, e);
         const bool starts = !cold && state.cold_start.pending && t.c.service.has_cold_standbys() &&
                             state.assessment.application != Readiness::ready;
-        t.noted |= state.cold_start.pending != (cold || starts);
         state.cold_start.pending = cold || starts;
         if (starts) {
             time_start(t, state);
         } else if (state.cold_start.since) {
             state.cold_start.since.reset();
             state.cold_start.due.reset();
-            t.noted = true;
         }
     }
 }

@@ -93,14 +93,10 @@ void end_failed_promotion(ServiceState& s, const ServiceContext& c, std::string 
 void review_failed_promotion(Turn& t) {
     auto& failed = t.s.failed_promotion;
     if (!failed) return;
-    if (follows_site(t.s, failed->to)) {
-        t.noted |= failed->awaited_until.has_value();
-        return failed->awaited_until.reset();
-    }
+    if (follows_site(t.s, failed->to)) return failed->awaited_until.reset();
     if (t.c.now.mono < failed->awaited_until) return t.due(*failed->awaited_until);
     if (failed->awaited_until) failed.reset();
     else end_failed_promotion(t.s, t.c, "the primary has moved since the failed promotion");
-    t.noted = true;
 }
 
 std::optional<Alarm> failed_promotion_alarm(const ServiceState& s, const ServiceContext& c) {

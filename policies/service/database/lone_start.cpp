@@ -64,7 +64,6 @@ std::optional<EndpointIndex> site_in_larger_cluster(const ServiceContext& c) {
 void review_lone_start(Turn& t, EndpointIndex own) {
     LoneStartDecision d = judge_lone_start(t.s, t.c, t.claims, own);
     d.standing.doubts_standby = d.abstains;
-    t.noted |= d.standing.doubts_break != t.s.pair.doubts_break;
     t.s.pair = std::move(d.standing);
     t.abstains = d.abstains;
     // A timeout that an isolated node does not believe brings no turn.

@@ -239,7 +239,6 @@ void review_pair(Turn& t) {
     const Instant now = t.c.now.mono;
     PairStanding& standing = t.s.pair;
     const Basis before = standing.basis;
-    const bool doubted = standing.doubts_standby;
     const auto sites = sites_of(t.c);
     const auto own = site_in_larger_cluster(t.c);
     if (own && t.c.votes) review_lone_start(t, *own);
@@ -255,10 +254,7 @@ void review_pair(Turn& t) {
         standing = std::move(d.standing);
         t.abstains = d.abstains;
     }
-    t.noted |= standing.basis != before || standing.doubts_standby != doubted;
     if (!sites || !t.c.votes) return;
-    // A start is a break. Unless that is stored, a quick second start would count as a short restart.
-    t.noted |= standing.reviewed == Instant{} && t.s.followed && may_be_replaced(t.s, t.c);
     // A timeout that is not believed brings no further turn, and the primary may be back before the next
     // probe.
     if (standing.basis == Basis::unbroken)

@@ -77,9 +77,8 @@ bool is_unwanted_standby(const ServiceContext& c, EndpointIndex e) {
 void note_primaries(Turn& t) {
     if (!is_ordered(t.c.service) || t.c.service.follows_primary()) return;
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
-        t.c.each_stateful(e, [&](const MemberState& m) {
-            if (m.health.claim.was_primary) t.noted |= !std::exchange(t.s.endpoints[e].had_primary, true);
-        });
+        t.c.each_stateful(
+            e, [&](const MemberState& m) { t.s.endpoints[e].had_primary |= m.health.claim.was_primary; });
 }
 
 std::optional<EndpointIndex> primary_site(const ServiceContext& c) {

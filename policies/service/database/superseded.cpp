@@ -142,7 +142,6 @@ void end_supersessions(Turn& t) {
             state.succession.superseded.reset();
             state.succession.unfenced = false;
             state.succession.rejoined = true;
-            t.noted = true;
         } else if (stands_by) t.due(t.c.now.mono + rejoined_checked_every);
     }
 }

@@ -148,7 +148,6 @@ void drop_void_switch(Turn& t) {
     if (const SwitchEnd* end = ended_by(w, t.s)) t.s.history.last = std::make_shared<SwitchEnd>(*end);
     else if (!why.empty()) note_end(t.s, t.c, end_of(w, std::move(why), t.c.now.wall));
     t.s.running.end();
-    t.noted = true;
 }
 
 std::string account_of(const SwitchEnd& end) {

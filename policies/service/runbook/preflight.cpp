@@ -109,7 +109,6 @@ void note_preflight(ServiceState& s, const ServiceContext& c, EndpointIndex to, 
     state.preflight.warnings = result.warnings;
     if (state.preflight.cannot_fence)
         state.preflight.warnings.insert(state.preflight.warnings.begin(), result.cannot_fence);
-    out.services.push_back(stored(s, c.model, c.now));
     if (failed_before != result.ok && !asked) return;
     out.transitions.push_back({.change = result.ok ? Change::preflight_passed : Change::preflight_failed,
                                .severity = result.ok ? Severity::info : Severity::warning,
@@ -148,12 +147,13 @@ void run_preflight(Turn& t) {
     }
 }
 
-std::vector<ServiceIndex> preflight_ended(std::span<ServiceState> all, ServiceState& s,
-                                          const ServiceContext& c, const HookResult& result, Effects& out) {
+std::vector<ServiceIndex> preflight_ended(const std::function<ServiceState&(ServiceIndex)>& edit,
+                                          ServiceState& s, const ServiceContext& c, const HookResult& result,
+                                          Effects& out) {
     const bool alone = result.switch_id == s.preflight.running;
     if (alone) s.preflight.running.clear();
     const auto to = c.endpoint_in(result.to);
-    if ((alone && std::exchange(s.preflight.outdated, false)) || !to) return next_preflights(all);
+    if ((alone && std::exchange(s.preflight.outdated, false)) || !to) return next_preflights(c.all);
     const bool changed = contradicts(result, s.endpoints[*to]);
     const bool asked = alone && std::exchange(s.endpoints[*to].preflight.asked, false);
     note_preflight(s, c, *to, result, asked, out);
@@ -161,15 +161,16 @@ std::vector<ServiceIndex> preflight_ended(std::span<ServiceState> all, ServiceSt
     for (const ServiceIndex index : followers_of(s, c)) {
         const ServiceContext its = context_of(c, index);
         const auto there = its.endpoint_in(result.to);
-        if (!there || !has_same_switch(s, c, all[index])) continue;
-        EndpointState& state = all[index].endpoints[*there];
-        if (shares_preflight(s, c, all[index])) note_preflight(all[index], its, *there, result, false, out);
+        if (!there || !has_same_switch(s, c, c.all[index])) continue;
+        EndpointState& state = edit(index).endpoints[*there];
+        if (shares_preflight(s, c, c.all[index]))
+            note_preflight(edit(index), its, *there, result, false, out);
         else if (changed && contradicts(result, state) && !state.preflight.doubted)
             state.preflight.doubted = c.now.mono + doubted_preflights_every * std::ssize(affected);
         else continue;
         affected.push_back(index);
     }
-    for (const ServiceIndex next : next_preflights(all)) affected.push_back(next);
+    for (const ServiceIndex next : next_preflights(c.all)) affected.push_back(next);
     return affected;
 }
 

@@ -3,6 +3,8 @@
 
 #include "policies/service/stage.hpp"
 
+#include <functional>
+
 namespace fairway::policies {
 
 /// preflight_ended() writes the result for one target datacenter, and forget_failed_preflights() clears it.
@@ -28,8 +30,9 @@ struct PreflightRun {
 
 void run_preflight(Turn& t);
 /// Also passes the result on to the other services of the database. Returns those that need a turn for it.
-std::vector<ServiceIndex> preflight_ended(std::span<ServiceState> all, ServiceState& s,
-                                          const ServiceContext& c, const HookResult& result, Effects& out);
+std::vector<ServiceIndex> preflight_ended(const std::function<ServiceState&(ServiceIndex)>& edit,
+                                          ServiceState& s, const ServiceContext& c, const HookResult& result,
+                                          Effects& out);
 std::vector<PreflightReport> preflight_reports(const ServiceState& s, const ServiceContext& c);
 
 } // namespace fairway::policies

@@ -52,7 +52,6 @@ void end(Turn& t, std::string reason) {
     tell(t, Change::rejoin_ended, Severity::info, std::move(reason));
     t.s.rejoin.reset();
     t.s.rejoin_hook.running = false;
-    t.noted = true;
 }
 
 /// The latest switch has left this site and was completed by another node, which brings the site back.
@@ -82,15 +81,14 @@ void take_owed_rejoin(Turn& t) {
     // A promotion may complete after its switch has ended.
     if (t.s.running && t.s.running->promotion_begun() &&
         t.datacenter(t.s.followed->endpoint) == t.s.running->from)
-        t.noted |= !std::exchange(t.s.endpoints[t.s.followed->endpoint].owes_rejoin, true);
+        t.s.endpoints[t.s.followed->endpoint].owes_rejoin = true;
     if (t.s.running || switch_elsewhere(t.s, t.c) ||
         std::ranges::any_of(t.s.endpoints, [](auto& one) { return one.succession.promoted; }))
         return;
     if (t.c.votes && t.c.votes->asks(t.c.now.mono)) return t.due(t.c.votes->asks_until);
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
         EndpointState& state = t.s.endpoints[e];
-        t.noted |= (!state.succession.superseded || is_owed_by_another(t, e)) &&
-                   std::exchange(state.owes_rejoin, false);
+        if (!state.succession.superseded || is_owed_by_another(t, e)) state.owes_rejoin = false;
         if (!state.owes_rejoin || t.s.rejoin_hook.running) continue;
         t.due(t.c.now.mono + looks_again_after);
         const auto awaited = t.s.rejoin ? t.c.endpoint_in(t.s.rejoin->datacenter) : std::nullopt;
@@ -108,7 +106,6 @@ void take_owed_rejoin(Turn& t) {
                    "",
                    true};
         state.owes_rejoin = false;
-        t.noted = true;
     }
 }
 
@@ -124,7 +121,6 @@ void review_relaxed(Turn& t) {
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) awaited |= is_replaced(t.s, t.c, e);
     if (!restored && awaited) return t.due(t.c.now.mono + looks_again_after);
     t.s.relaxed.reset();
-    t.noted = true;
     t.say(Change::replication_restored, Severity::info,
           "the replication settings that the promote hook had relaxed are restored");
 }
@@ -161,10 +157,7 @@ bool is_held_by_freeze(const Rejoin& rejoin, const ServiceState& s, const Servic
 
 void request_rejoin(Turn& t, EndpointIndex site) {
     Rejoin& rejoin = *t.s.rejoin;
-    if (const auto place = seat(t.s, t.c); place && rejoin.to != t.datacenter(*place)) {
-        rejoin.to = t.datacenter(*place);
-        t.noted = true;
-    }
+    if (const auto place = seat(t.s, t.c)) rejoin.to = t.datacenter(*place);
     const Switch left = switch_before(rejoin);
     if (foremost(blockers(GateStep::rejoin, left, {t.s, t.c, t.claims}))) return;
     t.s.rejoin_hook.running = true;
@@ -195,7 +188,6 @@ void await_rejoin(Turn& t, const Switch& done) {
     t.s.rejoin = Rejoin{done.id,       done.from,   done.to, t.c.now.wall, "", done.promotion_begun(),
                         done.instance, done.alone()};
     t.s.rejoin_hook.running = false;
-    t.noted = true;
 }
 
 void run_rejoin(Turn& t) {
@@ -204,7 +196,6 @@ void run_rejoin(Turn& t) {
     if (const Rejoin* left = t.s.rejoin || t.s.running ? nullptr : rejoin_left_behind(t.s, t.c);
         left && !has_ended(*left, t.s)) {
         t.s.rejoin = *left;
-        t.noted = true;
         // If it ended in this turn, the orphaned copy would stay, and be taken over again and again.
         const auto site = t.c.endpoint_in(left->datacenter);
         if (site && a_standby(t, *site)) return t.due(t.c.now.mono + looks_again_after);
@@ -214,7 +205,6 @@ void run_rejoin(Turn& t) {
     if (rejoined_elsewhere(t.c, *t.s.rejoin) ||
         has_ended(*t.s.rejoin, t.s)) { // two have it after one of them was away
         t.s.rejoin.reset();
-        t.noted = true;
         return;
     }
     const auto site = t.c.endpoint_in(t.s.rejoin->datacenter);

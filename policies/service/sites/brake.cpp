@@ -52,7 +52,6 @@ static void forget_dead_sites(Turn& t) {
         if (state.work.verdict != Readiness::unready || !state.out_since || *state.out_since <= long_ago)
             continue;
         state.out_since = long_ago;
-        t.noted = true;
     }
 }
 
@@ -138,7 +137,6 @@ void pull_brake(Turn& t) {
         } else if (!brake && state.brake.keeps && !state.fit && !state.brake.fills_floor)
             t.because(e, t.datacenter(e) + " is now out of rotation: " + unfit_reason(t.s, t.c, e));
         expect(!brake || !t.s.endpoints[e].excluded, "the brake keeps no site that an operator took out");
-        t.noted |= state.brake.keeps != brake;
         state.brake.keeps = brake;
     }
     if (auto due = brake_due(out, settings, t.c.now.mono)) t.due(*due);

@@ -92,7 +92,6 @@ CatchUp judge_catch_up(const Turn& t, EndpointIndex e, CatchUp next) {
 
 void set_catch_up(Turn& t, EndpointIndex e, const CatchUp& next) {
     CatchUp& current = t.s.endpoints[e].catch_up;
-    t.noted |= next.away != current.away || next.waits != current.waits || next.since != current.since;
     // Hints bring no turn, and a wait that the plan has ended needs one.
     if ((next.waits && next.since) || (current.waits && !next.away)) t.due(t.c.now.mono + 1s);
     current = next;

@@ -25,7 +25,7 @@ void review_lone_outage(Turn& t, EndpointIndex e) {
                (connected || !has_third_location)) {
         state.delays.is_lone = false;
         state.delays.damping = {.brief = true};
-        state.planned = t.noted = true;
+        state.planned = true;
     }
 }
 
@@ -58,9 +58,6 @@ void review_outage(Turn& t, EndpointIndex e) {
         const Instant began = *std::exchange(delays.failing_since, std::nullopt);
         if (!state.planned) delays.damping.note_outage(t.c.now.mono - began);
     }
-    // Only the damping of a site that has returned is stored.
-    t.noted |=
-        (delays.damping.returned || state.ramp.step) && before != std::pair(delays.damping, delays.is_lone);
 }
 
 bool waits_only_for_damping(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
@@ -81,7 +78,7 @@ bool is_damped(Turn& t, EndpointIndex e) {
     if (state.delays.held_until && t.c.now.mono >= *state.delays.held_until) state.delays.held_until.reset();
     // A site that the service has never left does not return, and under `follow` health moves no traffic.
     if (is_latched(t, e) || t.c.service.follows_primary()) {
-        t.noted |= state.delays.end_suppression();
+        state.delays.end_suppression();
         return false;
     }
     const bool was_suppressed = state.delays.damping.suppressed;
@@ -90,14 +87,13 @@ bool is_damped(Turn& t, EndpointIndex e) {
         state.delays.damping.suppressed = true;
         // Without outages of its own, this node adds no time to that of the others.
         state.delays.damping.brief |= !state.delays.damping.returned;
-        t.noted |= !was_suppressed;
         return true;
     }
     const bool returns =
         state.was_fit && !state.fit && (was_suppressed || (state.out_since && !state.planned));
     if (!returns) return false;
     const Instant since = state.work.since.value_or(t.c.now.mono);
-    t.noted |= lets_return(state.delays.damping, since, t.c.now.mono) || !was_suppressed;
+    lets_return(state.delays.damping, since, t.c.now.mono);
     if (!state.delays.damping.suppressed) return false;
     t.due(since + state.delays.damping.calm_needed());
     if (was_suppressed) return true;
@@ -132,7 +128,6 @@ void end_damping(Turn& t, EndpointIndex e) {
     if (state.fit || (!state.delays.damping.returned && !state.delays.damping.suppressed)) return;
     if (t.c.votes) t.out.message.holds.push_back({t.c.service.title(), t.datacenter(e)});
     state.delays.end_damping();
-    t.noted = true;
     t.due(t.c.now.mono + 1ms);
 }
 

@@ -21,13 +21,12 @@ struct Delays {
     bool binds_others() const { return damping.suppressed && !is_lone; }
     bool is_damping() const { return damping.suppressed || held_until; }
     /// Returns whether the endpoint was suppressed.
-    bool end_suppression() { return std::exchange(damping.suppressed, false); }
+    void end_suppression() { damping.suppressed = false; }
     void end_damping() {
         damping = {.brief = damping.brief};
         held_until.reset();
     }
-    /// Returns whether a use as a last resort has ended.
-    bool end_turn() { return !last_resort && std::exchange(last_resort_told, false); }
+    void end_turn() { last_resort_told &= last_resort; }
 };
 
 /// The latch of the service is there, or that of its group's leader, which it is about to follow.

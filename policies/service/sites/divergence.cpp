@@ -76,7 +76,6 @@ void watch_divergence(Turn& t) {
     const bool diverging = count >= 2;
     if (diverging == t.s.diverging_since.has_value()) return;
     if (!diverging && t.c.now.mono - t.s.born < known_after) return; // a start knows of no writes yet
-    t.noted = true;
     if (diverging) {
         t.s.diverging_since = t.c.now.wall;
         t.say(Change::diverging, Severity::critical,

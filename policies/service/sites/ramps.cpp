@@ -22,17 +22,12 @@ void climb(Turn& t, EndpointIndex e) {
     // The news of another node's last resort may arrive just after the return.
     if (is_used_early_elsewhere(t.c, e, EarlyUse::last_resort) && *state.ramp.step == 0) {
         state.ramp.end();
-        t.noted = true;
         return t.because(e, t.datacenter(e) + " gets its full share, as on another name server");
     }
-    if (unwell(t.c, e)) { // the guard: the step begins anew
-        state.ramp.since = t.c.now.mono;
-        t.noted = true;
-    }
+    if (unwell(t.c, e)) state.ramp.since = t.c.now.mono; // the guard: the step begins anew
     if (t.c.now.mono - state.ramp.since < ramp.hold) return t.due(state.ramp.since + ramp.hold);
     ++*state.ramp.step;
     state.ramp.since = t.c.now.mono;
-    t.noted = true;
     if (*state.ramp.step >= ramp.steps.size()) {
         state.ramp.step.reset();
         return t.because(e, t.datacenter(e) + " gets its full share of the answers again");

@@ -105,9 +105,7 @@ void review_stall(Turn& t, EndpointIndex e) {
         if (stall.left_behind || is_out_elsewhere) return has_not_resumed(m);
         return is_stalled_member(m) && is_overtaken_member(t.c, check, m);
     };
-    const bool left_behind = moves_by_answer_alone(t.c) && fails_without(t.c, e, is_behind);
-    t.noted |= left_behind != stall.left_behind;
-    stall.left_behind = left_behind;
+    stall.left_behind = moves_by_answer_alone(t.c) && fails_without(t.c, e, is_behind);
 }
 
 std::string left_behind_text(const ServiceContext& c, EndpointIndex e) {

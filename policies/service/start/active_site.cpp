@@ -93,7 +93,6 @@ void follow_active_site(Turn& t) {
         s.first_place.unsure = false;
         if (unlisted) s.first_place.expects_until = t.c.now.mono + objects_arrive_within;
         t.due(unlisted ? t.c.now.mono + objects_arrive_within / 3 : s.first_place.expects_until);
-        t.noted |= s.start.served();
         s.start.reopen(false);
         s.latch.awaiting_failback = false;
         s.outage.all_down.reset();

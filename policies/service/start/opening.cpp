@@ -450,7 +450,6 @@ void open_service(Turn& t) {
     if (t.s.start.served() || awaits_active_site(t.s, t.c)) return;
     if (t.s.frozen && !freezing_override(t.c)) { // it was restored, and has ended since
         t.s.frozen.reset();
-        t.noted = true;
         t.frozen = t.s.freeze.thawed = false;
     }
     if (t.s.frozen) {

@@ -55,7 +55,6 @@ Redundancy redundancy_of(const ServiceState& s, const ServiceContext& c) {
 void tell_redundancy(Turn& t) {
     const Redundancy now = redundancy_of(t.s, t.c);
     const Redundancy before = t.s.resilience.redundancy.value_or(Redundancy{now.designed, now.designed});
-    t.noted |= !t.s.resilience.redundancy || now.designed != before.designed;
     t.s.resilience.redundancy = now;
     if (now.survives == before.survives) return;
     t.s.resilience.since = t.c.now.mono;
@@ -73,7 +72,6 @@ void tell_objectives(Turn& t) {
     std::string missed = missed_objectives(t.c.service, standing(t.s, t.c));
     if (o.rpo) t.due(t.c.now.mono + settled_after); // a lag grows without any verdict
     if (missed.empty() != t.s.resilience.missed.has_value()) {
-        t.noted |= missed != text_of(t.s.resilience.missed);
         if (!missed.empty()) t.s.resilience.missed->text = missed; // the figures of the day
         return t.s.resilience.turned.reset();
     }
