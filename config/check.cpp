@@ -1,5 +1,6 @@
 #include "config/check.hpp"
 
+#include "config/check_types.hpp"
 #include "config/fingerprint.hpp"
 
 #include <algorithm>
@@ -278,67 +279,6 @@ std::string name_below(const std::string& service) {
     return service.starts_with("*.") ? "fairway-check" + service.substr(1) : service;
 }
 
-Reports reports_of_rules(const std::vector<FactRule>& rules) {
-    using Fact = FactRule::Fact;
-    Reports r;
-    for (const FactRule& rule : rules) {
-        r.role |= rule.fact == Fact::role;
-        r.quorum |= rule.fact == Fact::quorum;
-        r.lag |= rule.fact == Fact::lag || rule.fact == Fact::position;
-        r.load |= rule.fact == Fact::load;
-    }
-    return r;
-}
-
-/// What is known of a kind without a probe.
-struct KindTraits {
-    std::string_view name;
-    std::optional<std::uint16_t> port; ///< as default_port() returns it
-    Reports reports{};
-};
-
-KindTraits traits_of(const HttpCheck& c) {
-    return {c.tls ? "https" : "http", std::uint16_t(c.tls ? 443 : 80), reports_of_rules(c.facts)};
-}
-KindTraits traits_of(const PrometheusCheck& c) {
-    Reports r = reports_of_rules(c.facts);
-    r.load = true;
-    return {"prometheus", 0, r};
-}
-KindTraits traits_of(const RedisCheck& c) {
-    using enum RedisCheck::Mode;
-    const Reports r{.role = c.mode != cluster, .quorum = c.mode != server, .lag = c.mode == server};
-    return {"redis", std::uint16_t(c.mode == sentinel ? 26379 : 6379), r};
-}
-KindTraits traits_of(const RabbitmqCheck& c) {
-    return {"rabbitmq", std::uint16_t(c.api.tls ? 15671 : 15672), {.quorum = true}};
-}
-
-constexpr Reports all_facts{.role = true, .quorum = true, .lag = true, .load = true};
-constexpr Reports replication_facts{.role = true, .quorum = true, .lag = true};
-
-KindTraits traits_of(const TcpCheck&) { return {"tcp", std::nullopt}; }
-KindTraits traits_of(const TlsCheck&) { return {"tls", 443}; }
-KindTraits traits_of(const DnsCheck&) { return {"dns", 53}; }
-KindTraits traits_of(const GrpcCheck&) { return {"grpc", std::nullopt}; }
-KindTraits traits_of(const IcmpCheck&) { return {"icmp", 0}; }
-KindTraits traits_of(const AgentCheck&) { return {"agent", std::nullopt, {.load = true}}; }
-KindTraits traits_of(const ExecCheck&) { return {"exec", 0, all_facts}; }
-KindTraits traits_of(const PushCheck&) { return {"push", 0, all_facts}; }
-KindTraits traits_of(const PostgresCheck&) { return {"postgres", 5432, {.role = true, .lag = true}}; }
-KindTraits traits_of(const PatroniCheck&) { return {"patroni", 8008, {.role = true, .lag = true}}; }
-KindTraits traits_of(const MysqlCheck&) { return {"mysql", 3306, replication_facts}; }
-KindTraits traits_of(const MongodbCheck&) { return {"mongodb", 27017, replication_facts}; }
-KindTraits traits_of(const ZookeeperCheck&) { return {"zookeeper", 2181, {.role = true, .quorum = true}}; }
-KindTraits traits_of(const EtcdCheck&) { return {"etcd", 2379, {.role = true, .quorum = true}}; }
-KindTraits traits_of(const NatsCheck&) { return {"nats", 8222, {.role = true, .quorum = true}}; }
-KindTraits traits_of(const CassandraCheck& c) { return {"cassandra", 9042, {.quorum = !c.query.empty()}}; }
-KindTraits traits_of(const KafkaCheck&) { return {"kafka", 9092, {.quorum = true}}; }
-
-KindTraits kind_traits(const CheckKind& kind) {
-    return std::visit([](const auto& k) { return traits_of(k); }, kind);
-}
-
 std::string key_of(const ProbeSpec& probe) {
     // target_text() writes `target` and `port`, which is the check's port where it has one.
     const auto& [check, target, port, host, sni, datacenter, stateful, followed, detection, borrowed] = probe;
@@ -394,27 +334,9 @@ template<class F> std::string beyond(F add, const auto& given, const auto& usual
 
 } // namespace
 
-std::string_view kind_name(const CheckKind& kind) { return kind_traits(kind).name; }
-std::optional<std::uint16_t> default_port(const CheckKind& kind) { return kind_traits(kind).port; }
-Reports reports_of(const CheckKind& kind) { return kind_traits(kind).reports; }
-
-bool probes_network(const CheckKind& kind) {
-    return !std::holds_alternative<PushCheck>(kind) && !std::holds_alternative<PrometheusCheck>(kind) &&
-           !std::holds_alternative<ExecCheck>(kind);
-}
-
 bool needs_primary(const Check& check) {
-    const bool forwards = std::holds_alternative<EtcdCheck>(check.kind) ||
-                          std::holds_alternative<ZookeeperCheck>(check.kind) ||
-                          std::holds_alternative<NatsCheck>(check.kind);
-    return reports_of(check.kind).role && !forwards && !check.any_role &&
+    return reports_of(check.kind).role && !type_of(check.kind).forwards_writes && !check.any_role &&
            check.requirements.role != Role::standby;
-}
-
-bool depends_on_tier(const CheckKind& kind) {
-    return std::holds_alternative<HttpCheck>(kind) || std::holds_alternative<TlsCheck>(kind) ||
-           std::holds_alternative<DnsCheck>(kind) || std::holds_alternative<GrpcCheck>(kind) ||
-           std::holds_alternative<ExecCheck>(kind);
 }
 
 bool sends_readable_password(const CheckKind& kind) {

@@ -1,6 +1,6 @@
 config_lib = static_library('config',
   'address.cpp', 'check.cpp', 'class_table.cpp', 'comparison.cpp', 'diagnostics.cpp', 'difference.cpp', 'enclosing.cpp', 'encoding.cpp', 'limits.cpp', 'model.cpp', 'name.cpp', 'probe_spec.cpp',
-  'record.cpp', 'system/raw_address.cpp', 'system/text_file.cpp', 'text.cpp', 'time.cpp', 'title.cpp', 'sentence.cpp', 'zone_key.cpp', 'kubernetes.cpp',
+  'check_types.cpp', 'record.cpp', 'system/raw_address.cpp', 'system/text_file.cpp', 'text.cpp', 'time.cpp', 'title.cpp', 'sentence.cpp', 'zone_key.cpp', 'kubernetes.cpp',
   'json/value.cpp', 'secondary_limits.cpp', 'message.cpp', 'json/prune.cpp', 'probe_cost.cpp', 'clients.cpp', 'url.cpp', 'team.cpp',
   include_directories: root, dependencies: [dependency('nlohmann_json', include_type: 'system'),
     dependency('libcurl', include_type: 'system'), dependency('libcrypto', include_type: 'system')])

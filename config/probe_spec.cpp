@@ -48,11 +48,6 @@ std::vector<ProbeSpec> probe_specs(const Model& model, const Service& s, const E
     return specs;
 }
 
-bool sends_host_name(const CheckKind& kind) {
-    return std::holds_alternative<HttpCheck>(kind) || std::holds_alternative<GrpcCheck>(kind) ||
-           std::holds_alternative<TlsCheck>(kind);
-}
-
 bool is_checked(const Service& s, const Endpoint& e) { return !e.unchecked && !s.unchecked; }
 
 } // namespace fairway

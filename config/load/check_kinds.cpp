@@ -1,5 +1,6 @@
 
 #include "config/load/idna.hpp"
+#include "config/check_types.hpp"
 #include "config/load/kind_readers.hpp"
 #include "config/load/programs.hpp"
 #include "config/load/secret_file.hpp"
@@ -204,12 +205,6 @@ GrpcCheck read_grpc(const Mapping& m) {
     return c;
 }
 
-template<class Kind> CheckKind read_session_only(const Mapping& m) {
-    Kind c;
-    read_session(m, c);
-    return c;
-}
-
 void read_data(const Mapping& m, DnsCheck& c, std::uint16_t type) {
     if (!m.read("data", c.data)) return;
     RdataReader reader{Name()};
@@ -296,37 +291,41 @@ PushCheck read_push(const Mapping& m) {
     return c;
 }
 
+// A check type without a reader does not compile.
+void read_settings(const Mapping& m, HttpCheck& c) { c = read_http(m, c.tls); }
+void read_settings(const Mapping& m, TcpCheck& c) { c = {read_exchange(m)}; }
+void read_settings(const Mapping& m, TlsCheck& c) { c = read_tls_session(m); }
+void read_settings(const Mapping& m, DnsCheck& c) { c = read_dns(m); }
+void read_settings(const Mapping& m, GrpcCheck& c) { c = read_grpc(m); }
+void read_settings(const Mapping&, IcmpCheck&) {}
+void read_settings(const Mapping& m, AgentCheck& c) { c = read_agent(m); }
+void read_settings(const Mapping& m, ExecCheck& c) { c = read_exec(m); }
+void read_settings(const Mapping& m, PrometheusCheck& c) { c = read_prometheus(m); }
+void read_settings(const Mapping& m, PushCheck& c) { c = read_push(m); }
+void read_settings(const Mapping& m, PatroniCheck& c) { c = {read_api(m)}; }
+void read_settings(const Mapping& m, EtcdCheck& c) { c = {read_api_login(m)}; }
+void read_settings(const Mapping& m, NatsCheck& c) { c = {read_api(m)}; }
+void read_settings(const Mapping& m, MongodbCheck& c) { read_session(m, c); }
+void read_settings(const Mapping& m, CassandraCheck& c) { c = read_cassandra(m); }
+void read_settings(const Mapping& m, KafkaCheck& c) { c = read_kafka(m); }
+void read_settings(const Mapping& m, RabbitmqCheck& c) { c = {read_api_login(m)}; }
+void read_settings(const Mapping& m, PostgresCheck& c) { c = read_postgres(m); }
+void read_settings(const Mapping& m, MysqlCheck& c) { c = read_mysql(m); }
+void read_settings(const Mapping& m, RedisCheck& c) { c = read_redis(m); }
+void read_settings(const Mapping& m, ZookeeperCheck& c) { read_session(m, c); }
+
 } // namespace
 
 bool read_kind(const Mapping& m, CheckKind& kind) {
-    using Read = CheckKind (*)(const Mapping&);
-    Read read = nullptr;
-    if (!m.choose<Read>(
-            "type", read,
-            {{"http", [](const Mapping& c) -> CheckKind { return read_http(c, false); }},
-             {"https", [](const Mapping& c) -> CheckKind { return read_http(c, true); }},
-             {"tcp", [](const Mapping& c) -> CheckKind { return TcpCheck{read_exchange(c)}; }},
-             {"tls", [](const Mapping& c) -> CheckKind { return read_tls_session(c); }},
-             {"dns", [](const Mapping& c) -> CheckKind { return read_dns(c); }},
-             {"grpc", [](const Mapping& c) -> CheckKind { return read_grpc(c); }},
-             {"icmp", [](const Mapping&) -> CheckKind { return IcmpCheck{}; }},
-             {"agent", [](const Mapping& c) -> CheckKind { return read_agent(c); }},
-             {"exec", [](const Mapping& c) -> CheckKind { return read_exec(c); }},
-             {"prometheus", [](const Mapping& c) -> CheckKind { return read_prometheus(c); }},
-             {"push", [](const Mapping& c) -> CheckKind { return read_push(c); }},
-             {"patroni", [](const Mapping& c) -> CheckKind { return PatroniCheck{read_api(c)}; }},
-             {"etcd", [](const Mapping& c) -> CheckKind { return EtcdCheck{read_api_login(c)}; }},
-             {"nats", [](const Mapping& c) -> CheckKind { return NatsCheck{read_api(c)}; }},
-             {"mongodb", read_session_only<MongodbCheck>},
-             {"cassandra", [](const Mapping& c) -> CheckKind { return read_cassandra(c); }},
-             {"kafka", [](const Mapping& c) -> CheckKind { return read_kafka(c); }},
-             {"rabbitmq", [](const Mapping& c) -> CheckKind { return RabbitmqCheck{read_api_login(c)}; }},
-             {"postgres", [](const Mapping& c) -> CheckKind { return read_postgres(c); }},
-             {"mysql", [](const Mapping& c) -> CheckKind { return read_mysql(c); }},
-             {"redis", [](const Mapping& c) -> CheckKind { return read_redis(c); }},
-             {"zookeeper", read_session_only<ZookeeperCheck>}}))
+    const Node* type = m.get("type");
+    if (!type) return false;
+    const auto found = std::ranges::find(check_types(), std::string_view(type->text), kind_name);
+    if (!type->is_scalar() || found == check_types().end()) {
+        m.refuse_word("type");
         return false;
-    kind = read(m);
+    }
+    kind = *found;
+    std::visit([&](auto& settings) { read_settings(m, settings); }, kind);
     return true;
 }
 

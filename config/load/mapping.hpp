@@ -91,9 +91,11 @@ class Mapping {
             assert(listed(key(name), word));
             if (n->is_scalar() && n->text == word) return out = meaning, true;
         }
-        no_such_word(*n, key(name));
+        refuse_word(name);
         return false;
     }
+    /// Reports that the value of `name` is none of its words.
+    void refuse_word(std::string_view name) const { no_such_word(*get(name), key(name)); }
 
   private:
     const Key& key(std::string_view name) const;
