@@ -165,4 +165,11 @@ std::optional<Name> Name::child(std::string_view label) const {
     return Name(wire + wire_);
 }
 
+std::optional<std::size_t> ZoneIndex::closest(Name name) const {
+    for (;; name = name.parent()) {
+        if (const auto found = positions_.find(name); found != positions_.end()) return found->second;
+        if (name.is_root()) return std::nullopt;
+    }
+}
+
 } // namespace fairway

@@ -4,6 +4,7 @@
 #include <compare>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -52,6 +53,26 @@ const Zone* closest_zone(const Name& name, const std::vector<Zone>& zones, NameO
             if (!best || apex.labels() > std::invoke(name_of, *best).labels()) best = &z;
     return best;
 }
+
+/// The same for many names, at a cost that does not depend on the number of zones.
+class ZoneIndex {
+  public:
+    ZoneIndex() = default;
+    template<class Zone> explicit ZoneIndex(const std::vector<Zone>& zones) { extend(zones, &Zone::name); }
+
+    /// Adds those that were appended to `zones` since the last call.
+    template<class Zone, class NameOf = std::identity>
+    void extend(const std::vector<Zone>& zones, NameOf name_of = {}) {
+        for (; size_ < zones.size(); ++size_)
+            positions_.try_emplace(std::invoke(name_of, zones[size_]), size_);
+    }
+    /// The position of the longest zone that holds `name`.
+    std::optional<std::size_t> closest(Name name) const;
+
+  private:
+    std::map<Name, std::size_t> positions_;
+    std::size_t size_ = 0;
+};
 
 /// Takes one octet of presentation form off the front, an escape resolved; nothing if the escape is none.
 std::optional<std::uint8_t> take_octet(std::string_view& text);

@@ -54,21 +54,17 @@ constexpr std::array<SecondaryLimit, 5> all_secondary_limits{{
     {loses_cnames, "they cannot divide ", " between a CNAME and other endpoints"},
 }};
 
-} // namespace
+using Services = std::vector<const Service*>;
 
-std::string secondary_limits(const Model& model, const Zone& zone, std::span<const Service> patterns) {
-    if (!zone.transfer.on()) return {};
+std::string limits_of(const Zone& zone, const Services& services, const Services& patterns) {
     constexpr std::size_t most_named = 3;
     std::string text;
     for (const SecondaryLimit& limit : all_secondary_limits) {
         std::vector<std::string> names;
-        const auto is_affected = [&](const Service& s) {
-            return s.name.is_under(zone.name) && limit.applies(s) &&
-                   closest_zone(s.name, model.zones, &Zone::name)->name == zone.name;
-        };
-        for (const Service& s : model.services) // the two halves of a service have one name
-            if (is_affected(s) && (names.empty() || names.back() != s.name.to_string()))
-                names.push_back(s.name.to_string());
+        const auto is_affected = [&](const Service* s) { return limit.applies(*s); };
+        for (const Service* s : services) // the two halves of a service have one name
+            if (is_affected(s) && (names.empty() || names.back() != s->name.to_string()))
+                names.push_back(s->name.to_string());
         if (const std::size_t count = names.size(); count > most_named + 1) {
             names.resize(most_named);
             names.push_back(std::to_string(count - most_named) + " more services");
@@ -81,6 +77,23 @@ std::string secondary_limits(const Model& model, const Zone& zone, std::span<con
     return "the secondaries of " + zone.name.to_string() +
            " follow only the primary database, failovers of `active_passive` services and drains. " + text +
            " To avoid this, delegate these services to a zone without secondaries";
+}
+
+} // namespace
+
+std::vector<std::string> secondary_limits(const Model& model, std::span<const Service> patterns) {
+    const ZoneIndex index(model.zones);
+    const auto by_zone = [&](std::span<const Service> all) {
+        std::vector<Services> lists(model.zones.size());
+        for (const Service& s : all)
+            if (const auto z = index.closest(s.name)) lists[*z].push_back(&s);
+        return lists;
+    };
+    const std::vector<Services> services = by_zone(model.services), joined = by_zone(patterns);
+    std::vector<std::string> texts(model.zones.size());
+    for (std::size_t z = 0; z < texts.size(); ++z)
+        if (model.zones[z].transfer.on()) texts[z] = limits_of(model.zones[z], services[z], joined[z]);
+    return texts;
 }
 
 } // namespace fairway

@@ -14,8 +14,8 @@ inline constexpr const char* secondary_limits_in_general =
     "not "
     "follow other health checks, weights, or where a client is";
 
-/// Sentences that name the services; empty if the zone has no `transfer`, or secondaries miss nothing.
-/// `patterns` stand for the services that Kubernetes objects may add.
-std::string secondary_limits(const Model& model, const Zone& zone, std::span<const Service> patterns = {});
+/// For each zone, sentences that name the services; empty if the zone has no `transfer`, or secondaries miss
+/// nothing. `patterns` stand for the services that Kubernetes objects may add.
+std::vector<std::string> secondary_limits(const Model& model, std::span<const Service> patterns = {});
 
 } // namespace fairway

@@ -33,14 +33,14 @@ std::uint16_t Binding::list_of(std::vector<Prefix> networks) {
 }
 
 std::optional<std::size_t> Binding::zone_of(const Name& name) const {
-    const Zone* zone = closest_zone(name, model.zones, &Zone::name);
-    if (!zone) return std::nullopt;
-    return static_cast<std::size_t>(zone - model.zones.data());
+    zone_index.extend(model.zones, &Zone::name);
+    return zone_index.closest(name);
 }
 
 std::optional<Name> Binding::name_in_zone(const Node& n, const Name& service) {
-    const Name* zone = closest_zone(service, zone_names);
-    const Name origin = zone ? *zone : Name();
+    zone_name_index.extend(zone_names);
+    const auto zone = zone_name_index.closest(service);
+    const Name origin = zone ? zone_names[*zone] : Name();
     std::string why;
     auto name = parse_name(n.text, why, &origin);
     if (name && zone) dotted.add(n.place(), n.text, *name, origin);

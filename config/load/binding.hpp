@@ -59,10 +59,12 @@ struct Binding {
     std::vector<ServiceNotes> services; ///< as in model.services
     std::vector<ZoneNotes> zones;       ///< as in model.zones
     Place node_name, node_datacenter, node_role, cluster_section;
-    bool node_witness = false;               ///< as `node.role` says, if it has a place
-    bool has_cluster_section = false;        ///< even one with errors
-    bool runbook_said = false;               ///< node.runbook
-    std::vector<Name> zone_names;            ///< all there will be, known before the services are read
+    bool node_witness = false;        ///< as `node.role` says, if it has a place
+    bool has_cluster_section = false; ///< even one with errors
+    bool runbook_said = false;        ///< node.runbook
+    std::vector<Name> zone_names;     ///< all there will be, known before the services are read
+    mutable ZoneIndex zone_index,
+        zone_name_index;                     ///< of model.zones and zone_names; their readers extend them
     std::set<std::string> private_countries; ///< words of `clients.networks` that are not in ISO 3166-1
     std::set<std::string> data_files;        ///< the latency map and the GeoIP databases
     GeoipCache geoip;                        ///< the databases as they were read last

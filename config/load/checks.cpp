@@ -63,7 +63,12 @@ void review_password(const Mapping& m, Check& check) {
 /// For a check in place that has no name: "http/1", "http:8080", and "http:8080/2" for another with that
 /// port. No name that a user gives has such a sign. One that says the same is the same check.
 std::string name_for(Check check, Binding& b) {
-    auto& alike = b.unnamed_checks[ProbeSpec{.check = std::make_shared<const Check>(check)}.key()];
+    auto [host, sni] = asked_of(check.kind, {});
+    const ProbeSpec probe{.check = std::make_shared<const Check>(check),
+                          .port = check.port.value_or(0),
+                          .host = std::move(host),
+                          .sni = std::move(sni)};
+    auto& alike = b.unnamed_checks[probe.key()];
     for (const CheckIndex known : alike) {
         check.name = b.model.checks[known]->name;
         if (*b.model.checks[known] == check) return check.name;

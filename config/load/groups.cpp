@@ -204,13 +204,14 @@ void judge(Gathered& g, Binding& b) {
 void add(Gathered& g, Binding& b) {
     const bool guarded = std::ranges::any_of(
         g.group.services, [&](ServiceIndex i) { return b.model.services[i].outlives_objects(); });
+    std::set<std::string> tags;
     for (ServiceIndex i : g.group.services) {
         Service& s = b.model.services[i];
         s.guarded |= guarded;
         s.group = static_cast<std::uint16_t>(b.model.groups.size());
         g.group.names.push_back(s.name.to_string());
         for (const std::string& tag : s.tags)
-            if (std::ranges::find(g.group.tags, tag) == g.group.tags.end()) g.group.tags.push_back(tag);
+            if (tags.insert(tag).second) g.group.tags.push_back(tag);
     }
     std::ranges::sort(g.group.names);
     b.model.groups.push_back(std::move(g.group));

@@ -330,12 +330,10 @@ void sites_are_apart(const Service& s, const ServiceNotes& notes, Binding& b) {
 /// Signatures are renewed so that a secondary's copy always has this much left.
 constexpr std::chrono::days signatures_left_at_secondary{9};
 
-void review_secondaries(std::size_t z, Binding& b) {
+void review_secondaries(std::size_t z, const std::string& limits, Binding& b) {
     const Zone& zone = b.model.zones[z];
     if (!zone.transfer.on()) return;
-    if (b.problems.ok())
-        if (const std::string limits = secondary_limits(b.model, zone, b.patterns); !limits.empty())
-            b.problems.warning(b.zones[z].place, limits);
+    if (b.problems.ok() && !limits.empty()) b.problems.warning(b.zones[z].place, limits);
     for (std::size_t i = 0; !zone.keys.empty() && i < zone.records.size(); ++i) {
         const RecordView r = zone.records[i];
         if (r.type != rrtype::soa || r.rdata.size() < 8) continue;
@@ -408,7 +406,8 @@ void review(Binding& b) {
     review_failure_rates(b);
     review_equal_coordinates(b);
     for (std::size_t z = 0; z < b.zones.size(); ++z) spread_of_name_servers(z, b);
-    for (std::size_t z = 0; z < b.zones.size(); ++z) review_secondaries(z, b);
+    const auto limits = b.problems.ok() ? secondary_limits(b.model, b.patterns) : std::vector<std::string>(b.zones.size());
+    for (std::size_t z = 0; z < b.zones.size(); ++z) review_secondaries(z, limits[z], b);
     if (b.model.zones.empty() && b.problems.ok())
         b.problems.warning({b.file}, "there are no `zones`, so nothing will be answered");
 }

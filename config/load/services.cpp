@@ -93,9 +93,10 @@ void read_min_healthy(const Mapping& m, Service& s, Binding& b) {
 }
 
 void read_tags(const Mapping& m, Service& s, Binding& b) {
+    std::set<std::string> seen(s.tags.begin(), s.tags.end());
     for (const Node& item : m.items("tags")) {
         if (!item.is_scalar() || item.text.empty()) wrong(item, *find_key("services.*.tags.[]"), b.problems);
-        else if (std::find(s.tags.begin(), s.tags.end(), item.text) != s.tags.end())
+        else if (!seen.insert(item.text).second)
             b.problems.error(item.place(), "the tag `" + item.text + "` is given twice");
         else s.tags.push_back(item.text);
     }

@@ -256,14 +256,13 @@ ModelPtr read(const Context& c, const std::string& file, Diagnostics& problems, 
 
 /// A signed zone proves each empty answer, so two draws of such a service contradict each other.
 void warn_of_drawn_denials(const Model& model, Diagnostics& problems) {
+    const ZoneIndex zones(model.zones);
     for (const Service& s : model.services) {
         const bool draws =
             std::holds_alternative<Weighted>(s.policy) || std::holds_alternative<RoundRobin>(s.policy);
         if (s.family || !draws) continue;
-        const Zone* zone = nullptr;
-        for (const Zone& z : model.zones)
-            if (s.name.is_under(z.name) && (!zone || z.name.is_under(zone->name))) zone = &z;
-        if (!zone || zone->keys.empty()) continue;
+        const auto zone = zones.closest(s.name);
+        if (!zone || model.zones[*zone].keys.empty()) continue;
         for (const Family family : {Family::v4, Family::v6}) {
             const auto has = [&](const Endpoint& e) { return std::ranges::count(e.addresses, family, &IpAddress::family) > 0; };
             const auto lacks = [&](const Endpoint& e) { return !e.borrows() && !e.cname && !has(e); };
@@ -299,11 +298,13 @@ void warn_of_key_losses(const Context& c, const Model& model, const Json& runnin
 /// Secondaries learn of a failover only from a name server that survives it.
 void warn_of_single_primary(const Model& model, Diagnostics& problems) {
     if (std::ranges::count(model.cluster.nodes, false, &ClusterNode::witness) > 1) return;
-    for (const Zone& zone : model.zones) {
-        const auto fails_over = [&](const Service& s) {
-            return s.endpoints.size() > 1 && closest_zone(s.name, model.zones, &Zone::name) == &zone;
-        };
-        if (!zone.transfer.on() || std::ranges::none_of(model.services, fails_over)) continue;
+    const ZoneIndex zones(model.zones);
+    std::set<std::size_t> failing_over;
+    for (const Service& s : model.services)
+        if (const auto z = zones.closest(s.name); z && s.endpoints.size() > 1) failing_over.insert(*z);
+    for (const std::size_t z : failing_over) {
+        const Zone& zone = model.zones[z];
+        if (!zone.transfer.on()) continue;
         problems.warning({model.file}, "the secondaries of " + zone.name.to_string() +
                                            " depend on this one name server. If it is lost with a datacenter, they keep "
                                            "answering with that datacenter. Run several name servers as a `cluster`, and "

@@ -45,9 +45,9 @@ HttpResponse zones(const dns::NameOrder& order, ControlThread& control, const Co
     const auto limits = control.ask([&controller] {
         Json by_zone = Json::object();
         const Model& model = controller.engine().model();
-        for (const Zone& zone : model.zones)
-            if (const std::string text = secondary_limits(model, zone); !text.empty())
-                by_zone[zone.name.to_string()] = text;
+        const std::vector<std::string> texts = secondary_limits(model);
+        for (std::size_t z = 0; z < texts.size(); ++z)
+            if (!texts[z].empty()) by_zone[model.zones[z].name.to_string()] = texts[z];
         return by_zone;
     });
     if (!limits) return error(503, "the daemon did not respond in time. Try again");

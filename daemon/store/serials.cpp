@@ -105,8 +105,9 @@ void Serials::take_services(const Model& model) {
     for (const Zone& z : model.zones)
         services->model.zones.push_back(
             {.name = z.name, .records = {}, .transfer = {z.transfer.secondaries, z.transfer.allow, {}}});
+    const ZoneIndex zones(model.zones);
     for (const Service& s : model.services)
-        if (const Zone* z = closest_zone(s.name, model.zones, &Zone::name); z && z->transfer.on())
+        if (const auto z = zones.closest(s.name); z && model.zones[*z].transfer.on())
             services->model.services.push_back(s);
     services->occupied = occupied_names(model);
     services_ = std::move(services);

@@ -332,11 +332,16 @@ void read_zones(const Mapping& file, Binding& b) {
     const Node* n = file.get("zones");
     if (n && !n->is_mapping()) return wrong(*n, *find_key("zones"), b.problems);
     const std::vector<Named> zones = n ? zone_names(*n, b) : std::vector<Named>();
+    const ZoneIndex index(zones);
+    const auto zone_of = [&](const Service& s) {
+        const auto found = index.closest(s.name);
+        return found ? &zones[*found] : nullptr;
+    };
     std::map<const Named*, std::map<Name, Place>> services;
     std::map<const Named*, Duration> smallest;
     for (std::size_t i = 0; i < b.model.services.size(); ++i) {
         const Service& s = b.model.services[i];
-        const Named* zone = closest_zone(s.name, zones, &Named::name);
+        const Named* zone = zone_of(s);
         if (!zone) {
             b.problems.error(b.services[i].name, s.name.to_string() + " lies in none of the zones");
             continue;
@@ -346,7 +351,7 @@ void read_zones(const Mapping& file, Binding& b) {
         if (!fresh) it->second = std::min(it->second, s.ttl.min);
     }
     for (const Service& s : b.patterns) {
-        Duration& ttl = smallest.emplace(closest_zone(s.name, zones, &Named::name), s.ttl.min).first->second;
+        Duration& ttl = smallest.emplace(zone_of(s), s.ttl.min).first->second;
         ttl = std::min(ttl, s.ttl.min);
     }
     for (const Named& z : zones) {

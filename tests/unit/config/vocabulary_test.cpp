@@ -381,3 +381,17 @@ TEST_CASE("services are found by name") {
     CHECK(m.find_datacenter("west") == 1);
     CHECK_FALSE(m.find_datacenter("We"));
 }
+
+TEST_CASE("the index of zones finds the longest zone of a name") {
+    const auto name = [](const char* text) { return Name::parse(text).value(); };
+    std::vector<Name> zones{name("a.example"), name("b.a.example")};
+    ZoneIndex index;
+    index.extend(zones);
+    CHECK(index.closest(name("a.example")) == 0);
+    CHECK(index.closest(name("x.b.a.example")) == 1);
+    CHECK(index.closest(name("xb.a.example")) == 0);
+    CHECK(!index.closest(name("other.example")));
+    zones.emplace_back();
+    index.extend(zones);
+    CHECK(index.closest(name("other.example")) == 2);
+}
