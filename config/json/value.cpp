@@ -29,6 +29,18 @@ bool json_too_deep(std::string_view text) {
     return false;
 }
 
+std::size_t count_json_values(std::string_view text) {
+    std::size_t values = 1;
+    bool quoted = false;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        const char c = text[i];
+        if (quoted && c == '\\') ++i;
+        else if (c == '"') quoted = !quoted;
+        else if (!quoted && (c == ',' || c == '[' || c == '{')) ++values;
+    }
+    return values;
+}
+
 std::optional<JsonValue> JsonValue::parse(std::string_view text) {
     const auto root = std::make_shared<Json>(parse_json(text));
     return root->is_discarded() ? std::nullopt : std::optional(JsonValue(root));

@@ -44,4 +44,7 @@ class JsonValue {
     std::shared_ptr<const void> node_;
 };
 
+/// About how many values a parser would make of it, without making any.
+std::size_t count_json_values(std::string_view text);
+
 } // namespace fairway

@@ -30,6 +30,12 @@ bool reads_latency_map() { return !source.without_latency_map; }
 
 bool is_for_any_host() { return source.for_any_host; }
 
+bool take_yaml_tokens(std::size_t count) {
+    if (count > source.yaml_tokens) return false;
+    source.yaml_tokens -= count;
+    return true;
+}
+
 std::optional<std::string> read_text(const std::string& file, std::string& why) {
     if (source.given) {
         const auto found = source.given->find(absolute(file));

@@ -11,6 +11,7 @@
 #include "config/system/text_file.hpp"
 
 #include <functional>
+#include <limits>
 #include <map>
 #include <optional>
 #include <string>
@@ -31,6 +32,7 @@ struct TextSource {
     std::vector<std::string>* unjudged = nullptr; ///< gets those that we may not look at, and others may
     bool without_latency_map = false;             ///< `clients.latency` is ignored
     bool for_any_host = false;                    ///< the file may be meant for another machine
+    std::size_t yaml_tokens = std::numeric_limits<std::size_t>::max(); ///< that all files may have together
 };
 
 /// While it lives, this thread reads from there.
@@ -60,6 +62,8 @@ std::string closed_program(const std::string& file,
                            const std::function<std::string(const std::string&)>& fault);
 bool reads_latency_map(); ///< see TextSource
 bool is_for_any_host();   ///< likewise
+/// Deducts from TextSource::yaml_tokens. Returns false if they do not suffice.
+bool take_yaml_tokens(std::size_t count);
 /// Whether this thread says of other files that they are there.
 bool may_look_for(const std::string& file);
 

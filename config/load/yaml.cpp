@@ -29,6 +29,19 @@ std::size_t count(const Node& n) {
     return total;
 }
 
+/// An upper bound, from the words and the punctuation. yaml-cpp may hold all tokens before it reports a value.
+std::size_t count_tokens(std::string_view text) {
+    std::size_t tokens = 0;
+    bool in_word = false;
+    for (const char c : text) {
+        const bool is_blank = static_cast<unsigned char>(c) <= ' ';
+        const bool is_mark = c == ',' || c == '[' || c == ']' || c == '{' || c == '}' || c == '"' || c == '\'';
+        tokens += is_mark || (!is_blank && !in_word) ? 1 : 0;
+        in_word = !is_blank && !is_mark;
+    }
+    return tokens;
+}
+
 /// Whether the scalar at `mark` is written with `|` or `>`; yaml-cpp does not report the style. The mark is at
 /// the anchor if there is one, and does not count a byte-order mark.
 bool is_block(std::string_view source, const YAML::Mark& mark) {
@@ -256,6 +269,10 @@ std::optional<Node> parse_yaml(std::string text, const std::string& file, Diagno
                                YamlLimits limits) {
     if (text.find('\n') == text.npos) // a line end to YAML (1.2, section 5.4), not to the parser
         std::replace(text.begin(), text.end(), '\r', '\n');
+    if (!take_yaml_tokens(count_tokens(text))) {
+        problems.error({file}, "the YAML files have too many words and punctuation marks for a comparison");
+        return std::nullopt;
+    }
     std::istringstream content(text);
     Builder builder(text, std::make_shared<const std::string>(file), problems, limits);
     try {

@@ -46,6 +46,9 @@ class LogProgress {
     std::chrono::steady_clock::time_point next_{};
 };
 
+/// Longer lines than `longest_visit_line` are skipped, up to this length. Then the input is no log.
+constexpr std::size_t endless_line_mib = 16;
+
 /// Splits chunks into lines. It keeps only enough of an overlong line to recognize it as one.
 class VisitLines {
   public:
@@ -56,11 +59,14 @@ class VisitLines {
         for (;;) {
             const std::size_t end = chunk.find('\n');
             line_ += chunk.substr(0, std::min(end, load::longest_visit_line + 1 - line_.size()));
+            length_ += std::min(end, chunk.size());
             if (end == chunk.npos) return;
             take();
             chunk.remove_prefix(end + 1);
         }
     }
+
+    bool is_endless() const { return length_ > endless_line_mib << 20; }
 
     void finish() {
         if (!line_.empty()) take();
@@ -74,6 +80,7 @@ class VisitLines {
         if (!visit_.unknown.empty() && counts_.with_unknown++ == 0)
             counts_.first_unknown = visit_.unknown.substr(0, 40);
         line_.clear();
+        length_ = 0;
         if (result == blank) return;
         // The causes are listed in the order of VisitLine, followed by the speed of light.
         if (result != usable) skip(static_cast<std::size_t>(result) - static_cast<std::size_t>(too_long));
@@ -90,6 +97,7 @@ class VisitLines {
     policies::Visits& visits_;
     VisitLogCounts& counts_;
     std::string line_;
+    std::size_t length_ = 0; ///< of the whole line so far
     load::LoggedVisit visit_;
 };
 
@@ -127,6 +135,9 @@ std::string read_visit_log(const std::string& file, const Model& model, policies
         if (bytes == 0)
             if (std::string why = unreadable_log_format(chunk); !why.empty()) return why;
         lines.feed(chunk);
+        if (lines.is_endless())
+            return "line " + std::to_string(counts.lines + 1) + " is longer than " +
+                   std::to_string(endless_line_mib) + " MiB";
         bytes += chunk.size();
         progress.show(bytes, counts.lines);
     }

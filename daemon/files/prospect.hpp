@@ -17,6 +17,9 @@
 
 namespace fairway::daemon {
 
+/// The YAML files of a candidate may have so many: enough for 20,000 services, and about 350 MB to read.
+inline constexpr std::size_t most_compared_tokens = 2'000'000;
+
 /// A configuration that somebody may want to take over.
 struct Candidate {
     std::filesystem::path file;

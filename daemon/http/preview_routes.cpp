@@ -21,7 +21,8 @@ using parts::Json;
 using parts::maybe;
 
 /// A comparison brings the texts of a whole configuration.
-constexpr std::size_t most_compared = std::size_t{64} << 20;
+constexpr std::size_t most_compared = std::size_t{32} << 20, most_compared_values = 500'000,
+                      most_compared_files = 20'000;
 
 /// Returns the engine and its time, or null if the control thread has not answered.
 auto copy_engine(ControlThread& control, const Controller& controller) {
@@ -126,8 +127,11 @@ HttpResponse compare_with(const std::string& running, const JsonValue& body, con
     const JsonValue texts = body.at("texts");
     if (!texts.is_null() && !texts.is_object())
         return error(400, "texts must map file names to their contents");
+    const std::vector<std::string> names = texts.keys();
+    if (names.size() > most_compared_files)
+        return error(413, "the request has more than " + std::to_string(most_compared_files) + " files");
     if (texts.is_object()) candidate.texts.emplace();
-    for (const std::string& name : texts.keys()) (*candidate.texts)[name] = texts.text(name);
+    for (const std::string& name : names) (*candidate.texts)[name] = texts.text(name);
     if (asker.from != Routes::control_socket) candidate.below = std::filesystem::path(running).parent_path();
     if (!candidate.may_be_read())
         return error(400, "remote requests can read only files in " + candidate.below.string() +
@@ -177,12 +181,18 @@ void add_preview_routes(Routes& routes, ControlThread& control, const Controller
     });
     routes.add("POST /v1/baseline", {.queue = RouteOptions::Queue::comparisons, .idempotency_key = false},
                [&](auto& request, auto&) { return answer_baseline(request, control, controller, loader); });
+    const auto compare =
+        with_fields({"file", "texts", "probed"}, [&, configuration](auto& body, auto& asker) {
+            return compare_with(configuration, body, asker, control, controller, loader);
+        });
     routes.add(
         "POST /v1/compare",
         {.queue = RouteOptions::Queue::comparisons, .max_body = most_compared, .idempotency_key = false},
-        with_fields({"file", "texts", "probed"}, [&, configuration](auto& body, auto& asker) {
-            return compare_with(configuration, body, asker, control, controller, loader);
-        }));
+        [compare](const HttpRequest& request, const Asker& asker) {
+            if (count_json_values(request.body) <= most_compared_values) return compare(request, asker);
+            return error(413, "the request has more than " + std::to_string(most_compared_values) +
+                                  " JSON values");
+        });
 }
 
 } // namespace fairway::daemon

@@ -75,7 +75,7 @@ HttpResponse Routes::answer(const HttpRequest& request, const std::string& who) 
 }
 
 std::optional<JsonValue> json_body(const HttpRequest& request) {
-    const auto body = JsonValue::parse(request.body.empty() ? "{}" : request.body);
+    const auto body = JsonValue::parse_sorted(request.body.empty() ? "{}" : request.body);
     return body && body->is_object() ? body : std::nullopt;
 }
 

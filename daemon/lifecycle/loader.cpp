@@ -292,8 +292,9 @@ std::future<CheckFileStamps> Loader::check_files() {
 
 Prospect Loader::prospect_of(const Candidate& candidate) const {
     Diagnostics problems;
-    const load::Reading reading(
-        {.given = candidate.texts ? &*candidate.texts : nullptr, .below = candidate.below.string()});
+    const load::Reading reading({.given = candidate.texts ? &*candidate.texts : nullptr,
+                                 .below = candidate.below.string(),
+                                 .yaml_tokens = most_compared_tokens});
     Loaded loaded = load_all(candidate.file, problems, {}, before());
     problems = load::refusing_programs(problems);
     if (loaded.model) check_node_certificate(loaded.model->cluster, problems);

@@ -181,7 +181,7 @@ paths:
       tags: [write]
       summary: "Show how a configuration would change keys, static records and answers, without loading it"
       parameters: [{$ref: "#/components/parameters/Key"}]
-      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false, properties: {file: {type: string, description: an absolute path; the default is the daemon's configuration file. At control.listen only files in the directory of that file are read}, texts: {type: object, additionalProperties: {type: string}, description: "the contents of the file and of every file that it names, by absolute path, at most 64 MiB. If given, no file is read"}, probed: {type: array, items: {type: object}, description: "the results of `check-config --verify`. This field, and the response to it, are meant only for fairwayctl"}}}}}}
+      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false, properties: {file: {type: string, description: an absolute path; the default is the daemon's configuration file. At control.listen only files in the directory of that file are read}, texts: {type: object, additionalProperties: {type: string}, description: "the contents of the file and of every file that it names, by absolute path, at most 32 MiB. If given, no file is read"}, probed: {type: array, items: {type: object}, description: "the results of `check-config --verify`. This field, and the response to it, are meant only for fairwayctl"}}}}}}
       responses: {"200": {description: the result, content: {application/json: {schema: {$ref: "#/components/schemas/Compared"}}}}, "400": {$ref: "#/components/responses/Error"}, "503": {$ref: "#/components/responses/Error"}}
   /v1/baseline:
     post:

@@ -18,6 +18,8 @@ struct GeneratedRange {
 inline constexpr std::uint64_t most_generated = 65536;
 /// And all lines of a zone together.
 inline constexpr std::uint64_t most_generated_in_all = 1'000'000;
+/// And so much text, in MiB.
+inline constexpr std::uint64_t most_generated_mib = 64;
 
 std::optional<GeneratedRange> parse_range(std::string_view text);
 

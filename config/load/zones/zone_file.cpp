@@ -203,6 +203,12 @@ class ZoneReader {
             return fail(e, "$GENERATE would make " + std::to_string(range->count()) +
                                " records, and one line may make at most " + std::to_string(most_generated) +
                                " of one line and " + std::to_string(most_generated_in_all) + " of a zone");
+        // No number is longer than the last one.
+        generated_bytes_ +=
+            range->count() * generated(trimmed(rest), range->last).value_or(std::string(rest)).size();
+        if (generated_bytes_ > most_generated_mib << 20)
+            return fail(e, "$GENERATE would make more than " + std::to_string(most_generated_mib) +
+                               " MiB of text in this zone");
         ZoneEntry one{.line = e.line};
         const unsigned errors = errors_;
         for (std::uint64_t n = range->first; n <= range->last && errors_ == errors; n += range->step) {
@@ -333,7 +339,7 @@ class ZoneReader {
     Name origin_, owner_;
     std::optional<std::uint32_t> default_ttl_, last_ttl_;
     bool ttl_told_ = false;
-    std::uint64_t generated_ = 0;
+    std::uint64_t generated_ = 0, generated_bytes_ = 0;
     RdataReader rdata_;
     std::shared_ptr<const std::string> file_;
     std::vector<std::string> open_;

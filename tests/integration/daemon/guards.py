@@ -156,6 +156,10 @@ def _(world):
     secret.write_text("hunter2 is a password\n")
     status, text = world.fairway.control("POST", "/v1/compare", json.dumps({"file": str(secret)}))
     check(status == 200 and "hunter2" not in text, f"{status} {text}")
+    status, text = world.fairway.control("POST", "/v1/compare", json.dumps({"probed": [0] * 500_001}))
+    check(status == 413 and "JSON values" in text, f"{status} {text}")
+    status, text = world.fairway.control("POST", "/v1/compare", json.dumps({"file": "/a.yaml", "texts": {"/a.yaml": "[" + "0," * 1_000_001 + "]"}}))
+    check(status == 200 and "too many words" in text, f"{status} {text}")
     world.fairway.reload()
 
 

@@ -75,6 +75,12 @@ def _(world: World) -> None:
     equal(world.rows(log + city(2, A_WINS)), {"11.0.0.0/16": {"a": 30, "b": 0, "c": 40}}, "the map")
 
 
+@story("an endless line is refused")
+def _(world: World) -> None:
+    result = world.fairway.try_ctl("latency-map", "/dev/zero", "--config", world.fairway.config)
+    check(result.returncode != 0 and "line 1 is longer than 16 MiB" in result.stderr, result.stderr)
+
+
 @story("a place needs three networks and a gain above the margin, and each network has one vote")
 def _(world: World) -> None:
     equal(world.choices(city(0, B_WINS, 2)), {}, "two networks")

@@ -399,6 +399,11 @@ TEST_CASE("a signed zone is served without signatures, and that is said with wha
     CHECK(told.find("DS record") != std::string::npos);
 }
 
+TEST_CASE("$GENERATE refuses a large text before it makes any record") {
+    const Loaded loaded = zone(head + "$GENERATE 1-60000 h$ TXT " + std::string(2000, 'x') + "\n");
+    CHECK(loaded.problems.to_string().find("more than 64 MiB of text") != std::string::npos);
+}
+
 TEST_CASE("$GENERATE makes the records that BIND makes") {
     const Loaded loaded =
         zone(head +
