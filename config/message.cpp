@@ -53,9 +53,12 @@ std::string without_foreign_text(std::string_view text) {
 }
 
 std::string shell_word(std::string_view argument) {
-    // Names and switch IDs contain no quotes.
-    const std::string text(argument);
-    return text.find_first_of(" *") == std::string::npos ? text : "'" + text + "'";
+    constexpr std::string_view plain =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=,@+%";
+    if (!argument.empty() && argument.find_first_not_of(plain) == argument.npos) return std::string(argument);
+    std::string text = "'";
+    for (const char letter : argument) text += letter == '\'' ? "'\\''" : std::string(1, letter);
+    return text + "'";
 }
 
 std::string to_string(const std::vector<Offer>& offers) {

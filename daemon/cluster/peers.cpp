@@ -518,10 +518,11 @@ void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
     std::string text = node + " gives other answers than this name server for " + others.front();
     if (others.size() > 1) text += " and " + counted(others.size() - 1, "other service");
     if (by_client) text += ". Give all nodes the same GeoIP databases, latency map and samples";
-    callbacks_.alarm(alarm_name(policies::AlarmId::answers_differ, node),
-                     {text,
-                      {{"compare on both nodes",
-                        "fairwayctl explain " + others.front().substr(0, others.front().find(' '))}}});
+    callbacks_.alarm(
+        alarm_name(policies::AlarmId::answers_differ, node),
+        {text,
+         {{"compare on both nodes",
+           "fairwayctl explain " + shell_word(others.front().substr(0, others.front().find(' ')))}}});
 }
 
 // ---- what differs between the nodes' files and machines

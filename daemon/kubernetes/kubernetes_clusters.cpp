@@ -106,7 +106,7 @@ policies::IgnoredObject ignored_drain(const Service& s, const KubernetesObject& 
     return {object.to_string(), "its annotation fairway.io/drain is ignored for " + name +
                                     ", because the configuration names this object. To drain it: "
                                     "fairwayctl drain --service " +
-                                    name + " --datacenter " + object.cluster};
+                                    shell_word(name) + " --datacenter " + object.cluster};
 }
 
 /// Annotations are anybody's text, and are shown on terminals.

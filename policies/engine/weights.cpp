@@ -396,7 +396,7 @@ std::string Overrides::hidden_weights(Now now) const {
         names.push_back(o->scope.service + " (" + weights_text(o->weights) + ")");
     return text + (text.empty() ? "" : " ") + "An override hides the configured weights of " + listed(names) +
            ". To apply them: fairwayctl weight " +
-           (hiding.size() == 1 ? hiding.front()->scope.service : "SERVICE") + " --reset";
+           (hiding.size() == 1 ? shell_word(hiding.front()->scope.service) : "SERVICE") + " --reset";
 }
 
 /// Why a shift may not advance; empty: it may.

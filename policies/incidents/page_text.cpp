@@ -138,7 +138,7 @@ std::string command_of(const IncidentPage& page, const PageContent& c,
     const bool urgent = !c.failing.empty() || !c.critical.empty();
     if (services.size() == 1 || (urgent && !services.empty())) {
         const std::string& title = services.front();
-        return "fairwayctl status " + title.substr(0, title.find(' '));
+        return "fairwayctl status " + shell_word(title.substr(0, title.find(' ')));
     }
     return "fairwayctl status" + (page.kind == IncidentKind::datacenter ? " " + page.datacenter : "");
 }

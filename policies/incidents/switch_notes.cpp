@@ -127,7 +127,7 @@ std::string way_back(const std::set<SwitchNote>& notes) {
     for (const auto& [service, all] : moves) {
         const auto [first, last] = std::ranges::minmax(all, {}, &SwitchNote::at);
         if (last->to != first->from && ++commands <= most_sentences)
-            text += "\nfairwayctl switch " + first->service + " --to " + first->from;
+            text += "\nfairwayctl switch " + shell_word(first->service) + " --to " + first->from;
     }
     return text.empty() ? text : "The primary does not fail back automatically. To fail back:" + text;
 }

@@ -31,15 +31,6 @@ std::optional<FailedPromotion> failed_promotion_of(const SwitchEnd& end, const S
                            .awaited_until = c.now.mono + late_promotion_awaited_for};
 }
 
-std::string shell_word(const std::string& word) {
-    constexpr std::string_view plain =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=,@";
-    if (!word.empty() && word.find_first_not_of(plain) == std::string::npos) return word;
-    std::string text = "'";
-    for (const char letter : word) text += letter == '\'' ? "'\\''" : std::string(1, letter);
-    return text + "'";
-}
-
 std::string how_to_complete(const FailedPromotion& failed, const ServiceContext& c) {
     const auto hook = c.service.hooks.find(Hook::Step::promote);
     if (hook == c.service.hooks.end()) return "Complete its steps manually.";

@@ -21,7 +21,7 @@ template<class What> std::string accepted_risks(const What& what) {
 std::string arguments_of(const SetOverride& set) {
     expect(set.kind == Override::Kind::weight, "only weights are offered");
     return "weight " + shell_word(set.scope.service) + " " + weights_text(set.weights) + " --reason " +
-           set.reason;
+           shell_word(set.reason);
 }
 
 std::string arguments_of(const EndOverride& end) {

@@ -299,7 +299,7 @@ std::string failback_notice(const ServiceState& s, const ServiceContext& c, Endp
     }
     for (const EndpointIndex e : better)
         text += (e == better.front() ? " " : " && ") +
-                ("fairwayctl drain --service " + c.service.name.to_string()) + " --datacenter " +
+                ("fairwayctl drain --service " + shell_word(c.service.name.to_string())) + " --datacenter " +
                 c.datacenter(e) + " --reason failover";
     return text;
 }

@@ -2,6 +2,7 @@
 #include "config/encoding.hpp"
 #include "config/fingerprint.hpp"
 #include "config/json/value.hpp"
+#include "config/message.hpp"
 #include "config/system/text_file.hpp"
 #include "config/text.hpp"
 #include "tests/unit/config/fixture.hpp"
@@ -152,4 +153,13 @@ TEST_CASE("a JSON Pointer finds values of every type") {
     CHECK(json.size_at("/a/0") == 0);
     for (const char* nothing : {"a", "/b", "/a/2", "/a/x", "/a/99999999999999999999", "/~2"})
         CHECK_FALSE(json.find(nothing));
+}
+
+TEST_CASE("an argument of an offered command is one word for the shell") {
+    CHECK(shell_word("shop.example.com") == "shop.example.com");
+    CHECK(shell_word("*.example.com") == "'*.example.com'");
+    CHECK(shell_word("a;b") == "'a;b'");
+    CHECK(shell_word("$(id)") == "'$(id)'");
+    CHECK(shell_word("it's") == R"('it'\''s')");
+    CHECK(shell_word("") == "''");
 }
