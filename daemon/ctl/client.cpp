@@ -1,6 +1,5 @@
 #include "daemon/ctl/client.hpp"
 
-#include "config/json/prune.hpp"
 #include "config/system/text_file.hpp"
 #include "daemon/client/client.hpp"
 
@@ -36,21 +35,16 @@ daemon::JsonValue json_of(std::string_view body) {
     return daemon::JsonValue::parse(body).value_or(daemon::JsonValue());
 }
 
-Answer ask(const Way& way, const std::string& path, client::Request request, JsonFieldFilter keep = nullptr) {
+Answer ask(const Way& way, const std::string& path, client::Request request) {
     if (std::string why = address_request(way, path, request); !why.empty())
         return {.misdirected = true, .text = std::move(why)};
     client::Response response = client::fetch(std::move(request));
     if (!response.problem.empty()) return {.text = response.problem};
-    const auto body = keep ? json_of(pruned_json(response.body, keep)) : json_of(response.body);
+    const auto body = json_of(response.body);
     return {.reached = true,
             .status = static_cast<int>(response.status),
             .text = std::move(response.body),
             .body = body};
-}
-
-bool is_in_summary(std::string_view parent, std::string_view name) {
-    if (parent == "endpoints") return name == "datacenter" || name == "in_plan";
-    return !parent.empty() || name != "members";
 }
 
 } // namespace
@@ -65,7 +59,7 @@ Answer Client::get(const std::string& path, Patience patience) {
 }
 
 Answer Client::status(bool detailed) {
-    return noted(ask(way_, "/v1/status", {.timeout = usual}, detailed ? nullptr : is_in_summary));
+    return get(detailed ? "/v1/status" : "/v1/status?view=summary");
 }
 
 Answer Client::post(const std::string& path, const std::string& json, Patience patience) {

@@ -35,8 +35,7 @@ class Client {
 
     explicit Client(Way way) : way_(std::move(way)) {}
     Answer get(const std::string& path, Patience patience = usual);
-    /// The daemon's report. Unless it is `detailed`, `body` lacks the members, and an endpoint has only
-    /// `datacenter` and `in_plan`: parsing the rest takes most of the time of a command.
+    /// The daemon's report. Unless it is `detailed`, it is the summary of daemon::StatusView.
     Answer status(bool detailed);
     Answer post(const std::string& path, const std::string& json, Patience patience = usual);
     /// Calls `tick` some times a second, and tells it whether the event stream at `path` has said something

@@ -82,7 +82,7 @@ void show_abstentions(Context& c, const JsonValue& report) {
 
 int run_cluster(Context& c) {
     JsonValue report;
-    if (const int failed = read_report(c, report)) return failed;
+    if (const int failed = read_report(c, report, false)) return failed;
     const JsonValue cluster = report.at("cluster");
     if (c.json) {
         c.terminal.document(cluster.is_null() ? R"({"name": null, "nodes": [], "hooks": []})"

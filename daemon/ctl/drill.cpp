@@ -53,7 +53,7 @@ void show_drill_result(Context& c, const JsonValue& stored) {
 int status(Context& c) {
     ignore_arguments(c, {"datacenter", "for", "reason", "with-hooks"}, "with drill status");
     JsonValue report;
-    if (const int failed = read_report(c, report)) return failed;
+    if (const int failed = read_report(c, report, false)) return failed;
     const JsonValue d = report.at("drill");
     if (c.json) return c.terminal.document(d.pretty()), ok;
     const JsonValue stored = d.flag("running") ? JsonValue() : stored_drill(c);

@@ -1,4 +1,5 @@
 // Waiting for a switch, with a line on stderr for each step.
+#include "config/encoding.hpp"
 #include "config/message.hpp"
 #include "config/sentence.hpp"
 #include "config/title.hpp"
@@ -83,11 +84,14 @@ daemon::JsonValue find_service(const daemon::JsonValue& report, const std::strin
 int follow_switch(Context& c, const std::string& service, const std::string& to) {
     std::string shown, seen, own, progress;
     std::set<std::string> warnings;
+    const auto title = Title::parse(service);
+    const std::string path = "/v1/status?service=" + percent_encode(title ? title->to_string() : service);
     int missed = 0, role_awaited = 0;
     auto until = std::chrono::steady_clock::now() + longest;
     while (std::chrono::steady_clock::now() < until) {
-        daemon::JsonValue report;
-        if (const int failed = read_report(c, report)) return failed;
+        const Answer answer = c.client.get(path);
+        if (!answer.ok()) return complain(c, answer);
+        const daemon::JsonValue& report = answer.body;
         const auto now = find_service(report, service);
         const auto running = now.at("switch");
         if (own.empty() && !running.is_null()) own = identity(running);

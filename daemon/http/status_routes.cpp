@@ -40,7 +40,10 @@ void add_status_routes(Routes& routes, NewestReport& reports, const Liveness& li
     routes.add("GET /v1/status", {}, [&](auto& request, auto&) {
         const auto latest = request.anybody ? reports.latest_for_strangers() : reports.latest();
         const bool current = latest.report && latest.age < ControlThread::timeout;
-        return current ? HttpResponse{.shared = reports.json(latest.report)} : busy();
+        if (!current) return busy();
+        const StatusView view{request.argument("view") == "summary", request.argument("service")};
+        if (!view.summary && view.service.empty()) return HttpResponse{.shared = reports.json(latest.report)};
+        return HttpResponse{200, unmarked(to_json(*latest.report, view))};
     });
     routes.add("GET /v1/version", {.queue = RouteOptions::Queue::none}, [about](auto&, auto&) {
         return HttpResponse{200, to_json(about)};

@@ -221,6 +221,22 @@ void write(JsonWriter& out, const ServiceReport& s, Now now) {
         .close('}');
 }
 
+/// What the table of `fairwayctl status` shows. Fields without content are left out.
+void write_summary(JsonWriter& out, const ServiceReport& s, Now now) {
+    out.open('{').field("name", s.name).field("state", s.state_text()).field("trouble", to_string(s.trouble));
+    if (s.state_since) out.field("state_since", now.wall_at(*s.state_since));
+    out.key("endpoints").open('[');
+    for (const auto& e : s.endpoints)
+        if (e.in_plan) out.open('{').field("datacenter", e.datacenter).field("in_plan", true).close('}');
+    out.close(']');
+    if (s.running) out.field("switch", shown(s.running));
+    if (!s.rejoin_progress.empty()) out.field("rejoin_progress", s.rejoin_progress);
+    if (!s.untested_commits.empty()) out.field("untested_commits", s.untested_commits);
+    if (!s.preflights.empty()) out.field("preflights", preflights(s.preflights, now));
+    if (s.runs_runbook) out.field("automatic_failover", automatic(s, now));
+    out.close('}');
+}
+
 Json json(const DatacenterReport& d) {
     return {{"name", d.name},      {"capacity", maybe(d.capacity)}, {"load", maybe(d.load)},
             {"use", maybe(d.use)}, {"services", d.services},        {"answers", d.answers}};
@@ -420,9 +436,13 @@ void write_list(JsonWriter& out, std::string_view key, const std::vector<T>& all
 }
 }
 
-std::string to_json(const Report& r) {
+std::string to_json(const Report& r, const StatusView& view) {
     constexpr std::size_t of_service = 2048, of_member = 1024; // octets, rounded up
-    JsonWriter out(of_service * (r.services.size() + 1) + of_member * r.members.size());
+    const bool whole = !view.summary && view.service.empty();
+    const auto is_wanted = [&](const std::string& service) {
+        return view.service.empty() || service == view.service;
+    };
+    JsonWriter out(of_service + (whole ? of_service * r.services.size() + of_member * r.members.size() : 0));
     out.open('{')
         .field("at", r.at.wall)
         .field("generation", r.generation)
@@ -431,12 +451,19 @@ std::string to_json(const Report& r) {
     write_list(out, "incidents", r.incidents, r.at);
     out.key("alarms").open('[');
     for (const auto* alarms : {&r.alarms, &r.muted})
-        for (const Alarm& a : *alarms) write(out, a, r.at);
+        for (const Alarm& a : *alarms)
+            if (a.service.empty() || is_wanted(a.service)) write(out, a, r.at);
     out.close(']');
     write_list(out, "datacenters", r.datacenters);
     out.field("drill", json(r.drill));
-    write_list(out, "services", r.services, r.at);
-    write_list(out, "members", r.members, r.at, r.cluster);
+    out.key("services").open('[');
+    for (const ServiceReport& s : r.services)
+        if (is_wanted(s.name)) view.summary ? write_summary(out, s, r.at) : write(out, s, r.at);
+    out.close(']').key("members").open('[');
+    for (const MemberReport& m : r.members)
+        if (whole || (!view.summary && std::ranges::any_of(m.services, is_wanted)))
+            write(out, m, r.at, r.cluster);
+    out.close(']');
     if (r.cluster) out.field("cluster", json(r.cluster, r.at));
     out.field("clients", json(r.clients, r.at));
     write_list(out, "overrides", r.overrides);

@@ -32,7 +32,12 @@ std::string to_json(const std::vector<policies::LearnedRecord>& known); ///< for
 /// The result of POST /v1/latency.
 std::string intake_json(std::size_t measurements, const std::map<Prefix, policies::SampleUse>& networks,
                         bool frozen);
-std::string to_json(const policies::Report& r);
+/// The part of the status that a reader needs. The default is all of it.
+struct StatusView {
+    bool summary = false;  ///< It lacks the targets, and the details of the services.
+    std::string service{}; ///< It has only this service, with its alarms and its targets.
+};
+std::string to_json(const policies::Report& r, const StatusView& view = {});
 std::string to_json(const policies::Explanation& e); ///< of the daemon's answer, or of a configuration alone
 std::string to_json(const std::vector<policies::Incident>& incidents, std::size_t most, Now now); ///< a list
 /// `not_stored`: why what was decided is not on disk.

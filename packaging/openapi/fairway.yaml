@@ -55,7 +55,7 @@ paths:
   /v1/version:
     get: {tags: [read], summary: "Version, process ID, start time and configuration file", responses: {"200": {description: the result, content: {application/json: {schema: {$ref: "#/components/schemas/Version"}}}}}}
   /v1/status:
-    get: {tags: [read], summary: "The current incidents, alarms, services, targets and overrides", responses: {"200": {$ref: "#/components/responses/Status"}, "503": {$ref: "#/components/responses/Error"}}}
+    get: {tags: [read], summary: "The current incidents, alarms, services, targets and overrides", parameters: [{name: service, in: query, schema: {type: string}, description: "only this service, as the status spells it, with its alarms and targets"}, {name: view, in: query, schema: {type: string, enum: [summary]}, description: "no targets, and of each service only what the table of fairwayctl status shows. Its fields may change in any release"}], responses: {"200": {$ref: "#/components/responses/Status"}, "503": {$ref: "#/components/responses/Error"}}}
   /v1/explain:
     get:
       tags: [read]

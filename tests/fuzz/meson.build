@@ -6,7 +6,7 @@ parsers = {
   'alertmanager': ['daemon/alerts/delivery.cpp'],
   'cassandra': ['probes/checks/cassandra_wire.cpp'],
   'http': ['probes/glue/http_response.cpp', 'probes/glue/encoding.cpp'],
-  'json': ['config/json/prune.cpp'],
+  'json': ['config/json/value.cpp'],
   'kafka': ['probes/checks/kafka_wire.cpp'],
   'mongodb': ['probes/checks/mongodb_wire.cpp'],
   'mysql': ['probes/checks/mysql_wire.cpp', 'probes/checks/gtid.cpp', 'probes/glue/digest.cpp'],

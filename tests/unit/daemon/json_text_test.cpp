@@ -1,5 +1,4 @@
 // The shortcuts for large JSON texts agree with the library.
-#include "config/json/prune.hpp"
 #include "daemon/json/parts.hpp"
 #include "daemon/json/writer.hpp"
 
@@ -10,16 +9,6 @@
 using namespace fairway;
 using fairway::daemon::JsonWriter;
 using fairway::daemon::parts::dump;
-
-namespace {
-
-std::string without_x_and_b_of_a(std::string_view text) {
-    return pruned_json(text, [](std::string_view parent, std::string_view name) {
-        return name != "x" && !(parent == "a" && name == "b");
-    });
-}
-
-} // namespace
 
 TEST_CASE("the JSON writer writes every byte and number as the library does") {
     for (int byte = 0; byte < 256; ++byte)
@@ -37,25 +26,23 @@ TEST_CASE("a stored record is written as it was read") {
     CHECK(fairway::daemon::to_json(fairway::daemon::service_record(text).value()) == text);
 }
 
-TEST_CASE("pruning removes fields at any position, and nothing else") {
-    const std::pair<std::string_view, std::string_view> rows[]{
-        {R"({"x":1})", "{}"},
-        {R"({"x":1,"x":2,"b":"x","x":[],"c":["x","x"],"x":null})", R"({"b":"x","c":["x","x"]})"},
-        {R"({"x":{"b":["}],\"","\\"]},"c":"\"x\": 1"})", R"({"c":"\"x\": 1"})"},
-        {R"({"a":[{"b":1,"c":{"b":2}},{"c":3,"b":4}],"b":5})", R"({"a":[{"c":{"b":2}},{"c":3}],"b":5})"},
-        {"{ \"x\" : 1 ,\n \"b\" : \"x\" , \"x\" : 2 }", R"({"b":"x"})"}};
-    for (const auto& row : rows) {
-        CHECK(without_x_and_b_of_a(row.first) == row.second);
-        for (std::size_t length = 0; length < row.first.size(); ++length)
-            CHECK(parse_json(without_x_and_b_of_a(row.first.substr(0, length))).is_discarded());
-    }
-}
+TEST_CASE("a view of the status has one service, or a summary of all") {
+    policies::Report r;
+    r.services = {{.name = "a.test", .endpoints = {{.datacenter = "east"}, {.datacenter = "west"}}},
+                  {.name = "b.test"}};
+    r.services[0].endpoints[1].in_plan = true;
+    r.members.resize(2);
+    r.members[0].services = {"b.test"};
+    r.members[1].services = {"a.test", "b.test"};
+    const auto whole = parse_json(daemon::to_json(r));
 
-TEST_CASE("pruning accepts any short sequence of JSON's special characters") {
-    constexpr std::string_view alphabet = R"({}[",:\x)";
-    for (unsigned code = 0; code < 1U << 15; ++code) {
-        std::string text;
-        for (unsigned shift = 0; shift < 15; shift += 3) text += alphabet[code >> shift & 7];
-        REQUIRE(without_x_and_b_of_a(text).size() <= text.size());
-    }
+    const auto one = parse_json(daemon::to_json(r, {.service = "a.test"}));
+    CHECK(one["services"].dump() == "[" + whole["services"][0].dump() + "]");
+    CHECK(one["members"].dump() == "[" + whole["members"][1].dump() + "]");
+
+    const auto summary = parse_json(daemon::to_json(r, {.summary = true}));
+    CHECK(summary["services"].size() == 2);
+    CHECK(summary["services"][0]["state"] == whole["services"][0]["state"]);
+    CHECK(summary["services"][0]["endpoints"].dump() == R"([{"datacenter":"west","in_plan":true}])");
+    CHECK(summary["members"].empty());
 }
