@@ -195,7 +195,8 @@ struct Daemon::State {
     HookJournal told_hooks;
     RunbookRight right;
     Controller controller;
-    NewestReport reports{control_thread, [this] { return report(); }, clock_now};
+    NewestReport reports{control_thread, [this](Report earlier) { return report(std::move(earlier)); },
+                         clock_now};
     Alerts alerts{http_client, reports, log};
     Recorder recorder{{loop, log, metrics, reports, alerts, listeners, storage,
                        [this] { return front.new_answers(); }, history.file()}};
@@ -246,8 +247,8 @@ struct Daemon::State {
             .last_id = last_id};
     }
 
-    Report report() {
-        Report r = controller.report();
+    Report report(Report earlier = {}) {
+        Report r = controller.report(std::move(earlier));
         front.observe(r);
         kubernetes.observe(r);
         teams.observe(r);

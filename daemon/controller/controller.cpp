@@ -267,8 +267,8 @@ std::string Controller::hold_still() { return state_->hold_still(); }
 std::string Controller::not_stored() const { return state_->not_stored(); }
 void Controller::go_on() { state_->go_on(); }
 
-Report Controller::report() const {
-    Report r = state_->make_report();
+Report Controller::report(Report earlier) const {
+    Report r = state_->make_report(std::move(earlier));
     state_->incidents.tracker().annotate(r);
     return r;
 }

@@ -82,7 +82,7 @@ class Controller {
 
     /// Reviews the alarms, too: every alarm that a reader is shown has been reported by a transition. It
     /// changes no incident.
-    policies::Report report() const;
+    policies::Report report(policies::Report earlier = {}) const; ///< as Engine::report()
     policies::Explanation explain(ServiceIndex s, std::optional<IpAddress> client) const;
     const policies::Engine& engine() const;
 

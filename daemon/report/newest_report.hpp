@@ -18,8 +18,9 @@ class NewestReport {
     /// How long a reader waits for the control thread before it is given the last one with its age.
     static constexpr Duration patience = 2s;
 
-    using Make = std::function<policies::Report()>; ///< in the control thread
-    using Clock = std::function<Now()>;             ///< any thread
+    /// It runs in the control thread, and may reuse the entries of the earlier report.
+    using Make = std::function<policies::Report(policies::Report earlier)>;
+    using Clock = std::function<Now()>; ///< any thread
 
     NewestReport(ControlThread& control_thread, Make make, Clock clock)
         : control_(control_thread), make_(std::move(make)), clock_(std::move(clock)) {}
@@ -47,6 +48,7 @@ class NewestReport {
         std::weak_ptr<const std::string> text;
     };
     Ptr fresh(); ///< control thread
+    policies::Report take_unread();
     ControlThread& control_;
     Make make_;
     Clock clock_;

@@ -162,6 +162,10 @@ std::size_t AnswerCounts::size() const {
 
 void AnswerCounts::observe(policies::Report& report, const Sums& sums) const {
     for (policies::ServiceReport& service : report.services) {
+        for (policies::EndpointReport& e : service.endpoints) { // A renewed report has the earlier figures.
+            e.answers = 0;
+            e.observed_share.reset();
+        }
         const auto first = std::ranges::lower_bound(samples_, service.since, {}, &Sample::first);
         if (first == samples_.end()) continue;
         std::uint64_t all = 0;

@@ -86,7 +86,7 @@ struct World {
     std::vector<policies::Alarm> alarms; // the control thread's
     std::vector<IncidentPage> pages;     // likewise
     NewestReport reports{control_thread,
-                         [this] {
+                         [this](const Report&) {
                              Report r;
                              r.at = clock_now();
                              r.alarms = alarms;

@@ -36,7 +36,7 @@ struct Control {
     probes::UvLoop loop;
     ControlThread control_thread{loop};
     NewestReport reports{control_thread,
-                         [] {
+                         [](const Report&) {
                              Report r = a_report();
                              r.at.mono = now().mono;
                              return r;
@@ -394,7 +394,7 @@ TEST_CASE("not ready while a service is undecided") {
     ControlThread control_thread(loop);
     NewestReport reports(
         control_thread,
-        [] {
+        [](const Report&) {
             Report r;
             r.at = now();
             r.services = {{.name = "a.test", .state = policies::ServiceStatus::serving}, {.name = "b.test", .state = policies::ServiceStatus::undecided}};
