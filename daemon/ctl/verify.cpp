@@ -52,12 +52,21 @@ void show_target_findings(Context& c, const std::string& label, const TargetFind
 }
 
 /// The daemon's engine decides what clients would be answered with these results.
-void ask_engine(Context& c, nlohmann::ordered_json request, const policies::ProbeResults& probed,
+void ask_engine(Context& c, const Comparison& comparison, const policies::ProbeResults& probed,
                 policies::VerificationResult& result) {
-    request["probed"] = parse_json(daemon::probe_results_json(probed));
-    const Answer answer = c.client.post(
-        "/v1/compare", request.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace),
-        Client::reload);
+    const auto compare_again = [&] {
+        nlohmann::ordered_json request = comparison.request;
+        request["probed"] = parse_json(daemon::probe_results_json(probed));
+        return c.client.post("/v1/compare",
+                             request.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace),
+                             Client::reload);
+    };
+    const bool is_known = probed.empty() && comparison.response.contains("harms");
+    const Answer answer = is_known
+                              ? Answer{.reached = true,
+                                       .status = 200,
+                                       .body = daemon::JsonValue::parse(comparison.response.dump()).value()}
+                              : compare_again();
     if (!answer.ok() || !answer.body.flag("loads")) {
         const char* why = answer.ok() ? "cannot load this file yet" : "has not responded";
         result.unverified.push_back(
@@ -103,7 +112,7 @@ Verified verify_candidate(Context& c, const Model& candidate, const Comparison& 
         c.terminal.progress("Probing " + counted(verified.probed, "target") + ".");
     probe_candidate(verification);
     verified.found = verification.result();
-    ask_engine(c, comparison.request, verification.probed(), verified.found);
+    ask_engine(c, comparison, verification.probed(), verified.found);
     verify_receivers(candidate.alerts, baseline, verified.found);
     list_untried_sections(changed_keys(comparison.response), verified.found);
     verified.result = verified.found.failures.empty() ? Result::passed : Result::failed;

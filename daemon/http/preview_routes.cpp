@@ -80,7 +80,8 @@ Json lines(const policies::AnswerChanges& c) {
 
 /// What a reload would change, of a configuration that loads.
 std::string prospect_json(const Prospect& p, const policies::AnswerChanges& c) {
-    Json keys = Json::array(), names = Json::array();
+    Json keys = Json::array(), names = Json::array(), harms = Json::array();
+    for (const auto& harm : c.harms) harms.push_back({{"service", harm.service}, {"text", harm.text}});
     for (const KeyChange& k : p.keys)
         keys.push_back({{"change", word(k.kind)},
                         {"key", k.key},
@@ -96,14 +97,8 @@ std::string prospect_json(const Prospect& p, const policies::AnswerChanges& c) {
                         {"services", lines(c)},
                         {"services_same", c.same},
                         {"names", names},
-                        {"assumed", c.assumed}});
-}
-
-/// The response to a verification, which has sent the results of its probes.
-std::string harms_json(const policies::AnswerChanges& c) {
-    Json harms = Json::array();
-    for (const auto& harm : c.harms) harms.push_back({{"service", harm.service}, {"text", harm.text}});
-    return parts::dump({{"loads", true}, {"harms", harms}});
+                        {"assumed", c.assumed},
+                        {"harms", harms}});
 }
 
 /// Of one that does not. A problem of another file than `file` is counted and not shown: what the daemon may
@@ -152,7 +147,7 @@ HttpResponse compare_with(const std::string& running, const JsonValue& body, con
     const JsonValue probed = body.at("probed");
     const auto changes =
         policies::answer_changes(copy->first, p.model, copy->second, read_probe_results(probed));
-    return {200, probed.is_null() ? prospect_json(p, changes) : harms_json(changes)};
+    return {200, prospect_json(p, changes)};
 }
 
 /// Who may not read the passwords gets no hash of them.

@@ -618,6 +618,7 @@ components:
               ttl_after: {type: integer}
               why: {type: string}
         services_same: {type: integer}
+        harms: {type: array, description: "the services that work now, and would fail", items: {type: object, properties: {service: {type: string}, text: {type: string}}}}
         names:
           type: array
           description: names whose static records would change

@@ -13,6 +13,7 @@ Engine::Engine(ModelPtr model, const Restored& restored, Now now)
 Engine Engine::copy() const {
     auto state = std::make_unique<State>(*state_);
     state->services().forget_outlook();
+    state->services().omit_records();
     if (state->votes()) state->voting().go_alone();
     return Engine(std::move(state));
 }

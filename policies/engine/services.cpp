@@ -212,7 +212,7 @@ std::vector<ServiceIndex> Services::store_changed(Effects& out, Now now) {
         ServiceState& s = services_[index];
         const RecordDigest digest = digest_of(s, model());
         if (std::exchange(s.written, digest) == digest) continue;
-        out.services.push_back(stored(s, model(), now));
+        if (makes_records_) out.services.push_back(stored(s, model(), now));
         changed.push_back(index);
     }
     edited_.clear();

@@ -28,6 +28,7 @@ class Services : public Part {
     Instant next_due() const { return dues_.empty() ? Instant::max() : dues_.begin()->first; }
     bool is_idle(Now now) const { return marked_.empty() && next_due() > now.mono; }
     void forget_outlook() { users_.outlook = {}; }
+    void omit_records() { makes_records_ = false; } ///< Nobody stores those of a preview.
     bool is_short_of_space() const { return short_of_space_; }
     void note_space(bool is_short) { short_of_space_ = is_short; }
     /// A report is renewed only where the count of turns has passed that of the previous one.
@@ -115,6 +116,7 @@ class Services : public Part {
     DatabaseUsers users_;
     Databases databases_;
     mutable PlanCache plans_;
+    bool makes_records_ = true;
     bool forgetful_ = false;      ///< Decisions cannot be stored.
     bool short_of_space_ = false; ///< in the state directory
 };

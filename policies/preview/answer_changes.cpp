@@ -190,7 +190,7 @@ std::string harm_to(const Found& before, const Found& after) {
 
 AnswerChanges answer_changes(const Engine& running, const ModelPtr& next, Now now,
                              const ProbeResults& probed) {
-    Replica as_it_is(running, now), reloaded(running, now);
+    Replica as_it_is(running, now), reloaded(as_it_is);
     AnswerChanges out;
     out.assumed = reloaded.reload(next, probed);
     const Side before{as_it_is.engine(), as_it_is.runs()}, after{reloaded.engine(), reloaded.runs()};

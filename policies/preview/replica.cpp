@@ -10,12 +10,20 @@ namespace fairway::policies {
 namespace {
 
 constexpr Duration horizon = 2min;
-constexpr Duration beat = 2s;
+constexpr Duration beat = 2s, steady_beat = 30s;
 constexpr unsigned most_fall = 10; // of the quick looks: who asks for more failures gets them from the beats
 
 bool is_down(std::span<const WhatIfQuestion::Down> down, const std::string& datacenter, const Service& s) {
     return std::ranges::any_of(
         down, [&](auto& d) { return d.datacenter == datacenter && means(d.service, s.title()); });
+}
+
+/// The titles of the services whose rules read only verdicts, and never the time of a result.
+std::set<std::string> plain_services(const Model& model) {
+    std::set<std::string> titles;
+    for (const Service& s : model.services)
+        if (!s.stateful && s.hooks.empty() && !s.group && !s.load) titles.insert(s.title());
+    return titles;
 }
 
 using MembersByService = std::map<std::string_view, std::vector<const MemberReport*>>;
@@ -98,15 +106,32 @@ void resolve_assumed(Engine& engine, std::span<const std::string> names, Now now
     }
 }
 
-Replica::Replica(const Engine& engine, Now now) : engine_(engine.copy()), now_(now) {
-    const Report report = engine_.report(now);
+Replica::Replica(const Engine& engine, Now now)
+    : engine_(engine.copy()), now_(now), report_(engine_.report(now)) {
+    const Report& report = report_;
     MembersByService with_position;
     for (const MemberReport& m : report.members)
         if (m.last && (m.last->facts->position || m.last->facts->told_position))
             for (const std::string& service : m.services) with_position[service].push_back(&m);
+    const std::set<std::string> plain = plain_services(engine_.model());
     seen_.reserve(report.members.size());
     for (const MemberReport& m : report.members)
-        if (m.last) seen_.push_back({caught_up(m, with_position), m.datacenter});
+        if (m.last) seen_.push_back(seen(caught_up(m, with_position), m, plain));
+}
+
+Replica::Replica(const Replica& other)
+    : engine_(other.engine_.copy()), seen_(other.seen_), now_(other.now_), report_(other.report_) {}
+
+Replica::Seen Replica::seen(Observation last, const MemberReport& m, const std::set<std::string>& plain) {
+    const auto is_plain = [&](const std::string& title) { return plain.contains(title); };
+    const bool passes = last.outcome == Outcome::pass && m.verdict == Readiness::ready &&
+                        m.requirements != Readiness::unready && m.fails == 0;
+    const bool is_falling = last.outcome == Outcome::fail && m.verdict != Readiness::unready;
+    const bool is_steady = passes && !m.services.empty() && std::ranges::all_of(m.services, is_plain);
+    return {.last = std::move(last),
+            .datacenter = m.datacenter,
+            .is_steady = is_steady,
+            .is_falling = is_falling};
 }
 
 void Replica::lose(const std::set<std::string>& datacenters) {
@@ -125,7 +150,7 @@ void Replica::take_down(std::span<const WhatIfQuestion::Down> down) {
 std::vector<std::string> Replica::reload(const ModelPtr& next, const ProbeResults& probed) {
     using Target = std::pair<std::string, std::string>; // kind, target
     std::map<Target, Observation> known;
-    for (const MemberReport& m : engine_.report(now_).members)
+    for (const MemberReport& m : report_.members)
         if (m.last) known[{m.kind, m.target}] = *m.last;
     std::vector<std::string> names = engine_.sources(), new_names;
     engine_.reload(next, now_);
@@ -136,7 +161,7 @@ std::vector<std::string> Replica::reload(const ModelPtr& next, const ProbeResult
 
     const auto primaries = first_primaries(engine_.model(), bind(engine_.model()), {});
     const auto members = engine_.members();
-    const Report report = engine_.report(now_);
+    const Report& report = report_ = engine_.report(now_);
     std::vector<std::optional<Observation>> results;
     std::set<std::string> with_primary;
     for (MemberSlot i = 0; i < members.size(); ++i) {
@@ -151,6 +176,7 @@ std::vector<std::string> Replica::reload(const ModelPtr& next, const ProbeResult
             with_primary.insert(m.services.begin(), m.services.end());
     }
     std::vector<std::string> assumed;
+    const std::set<std::string> plain = plain_services(engine_.model());
     seen_.clear();
     for (MemberSlot i = 0; i < members.size(); ++i) {
         const MemberReport& m = report.members[i];
@@ -160,25 +186,33 @@ std::vector<std::string> Replica::reload(const ModelPtr& next, const ProbeResult
             results[i] ? *results[i] : well(members[i], primaries.contains(i) && !has_primary, now_);
         last.member = members[i].id;
         if (!results[i]) assumed.push_back(m.check + " " + m.target);
-        seen_.push_back({std::move(last), m.datacenter});
+        seen_.push_back(seen(std::move(last), m, plain));
     }
     return assumed;
 }
 
 Report Replica::runs() {
     const Instant end = now_.mono + horizon;
-    std::vector<Observation> batch; // made once: it takes megabytes in a large installation
-    batch.reserve(seen_.size());
+    // Witnesses have to be probed as often as the target whose timeouts they judge.
+    const bool has_timeouts =
+        std::ranges::any_of(seen_, [](const Seen& s) { return s.is_falling && is_silence(s.last.reason); });
+    std::vector<Observation> batch, steady; // Each is made once, because it takes megabytes.
     for (const Seen& s : seen_) {
         const Observation refusal{.member = s.last.member,
                                   .outcome = Outcome::fail,
                                   .reason = Reason::refused,
                                   .detail = "simulated by what-if"};
-        batch.push_back(s.lost ? refusal : s.last);
+        (s.is_steady && !s.lost && !has_timeouts ? steady : batch).push_back(s.lost ? refusal : s.last);
     }
-    for (unsigned i = 0; i < most_fall; ++i) look(batch, 250ms); // what fails is looked at again at once
-    while (now_.mono < end) look(batch, beat);
-    return engine_.report(now_);
+    Instant steady_due = now_.mono;
+    for (unsigned round = 0; now_.mono < end; ++round) {
+        if (now_.mono >= steady_due) {
+            look(steady, 0s);
+            steady_due += steady_beat;
+        }
+        look(batch, round < most_fall ? 250ms : beat); // What fails is probed again at once.
+    }
+    return engine_.report(now_, std::move(report_));
 }
 
 void Replica::look(std::span<Observation> batch, Duration later) {

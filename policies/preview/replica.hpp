@@ -20,6 +20,7 @@ std::string probe_id(const ProbeSpec& spec);
 class Replica {
   public:
     Replica(const Engine& engine, Now now); ///< its copy
+    Replica(const Replica& other);
     void lose(const std::set<std::string>& datacenters);
     void take_down(std::span<const WhatIfQuestion::Down> down);
     /// Goes on with another configuration. A target repeats its result in `probed`, or else that of another
@@ -35,12 +36,16 @@ class Replica {
         Observation last;
         std::string datacenter;
         bool lost = false;
+        bool is_steady = false; ///< It is healthy, and no rule of its services needs a recent result.
+        bool is_falling = false;
     };
+    static Seen seen(Observation last, const MemberReport& m, const std::set<std::string>& plain);
     void look(std::span<Observation> batch, Duration later);
 
     Engine engine_;
     std::vector<Seen> seen_;
     Now now_;
+    Report report_; ///< from before runs(), which renews it
 };
 
 /// What a member would say if all were well.
