@@ -253,16 +253,15 @@ std::vector<JournalLine> Pages::lines_of(const page::Event& event, WallTime now)
     using Kind = page::Event::Kind;
     const bool lasts = event.kind == Kind::incident || event.kind == Kind::switch_with_hooks;
     const WallTime end = lasts ? event.ended.value_or(now) : event.last;
-    constexpr std::int64_t searched = 5000;
-    std::vector<JournalLine> lines;
-    for (JournalLine& line : history_.reader().oldest({.since = event.since - 1s,
-                                                       .until = end + 1s,
-                                                       .service = event.service.substr(0, event.service.find(' ')),
-                                                       .limit = searched})) {
-        const bool is_step = !line.entry.service.empty() || event.kind != Kind::switch_with_hooks;
-        if (lines.size() < lines_of_an_event && is_step && index_.concerns(event, line.entry))
-            lines.push_back(for_strangers(std::move(line)));
-    }
+    const auto wanted = [&](const JournalEntry& line) {
+        return (!line.service.empty() || event.kind != Kind::switch_with_hooks) && index_.concerns(event, line);
+    };
+    auto lines = history_.reader().oldest({.since = event.since - 1s,
+                                           .until = end + 1s,
+                                           .service = event.service.substr(0, event.service.find(' ')),
+                                           .limit = lines_of_an_event},
+                                          wanted);
+    for (JournalLine& line : lines) line = for_strangers(std::move(line));
     return lines;
 }
 

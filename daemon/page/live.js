@@ -134,7 +134,10 @@
   };
 
   document.addEventListener("click", async (event) => {
-    if (event.target.closest("details[data-lazy]:not([open]) > summary")) setTimeout(refresh); // after it has opened
+    if (event.target.closest("details[data-lazy]:not([open]) > summary")) {
+      clearTimeout(timer);
+      timer = setTimeout(refresh, 50); // after it has opened
+    }
     const button = event.target.closest("button.copy");
     if (!button) return;
     await copy(button.dataset.key, button.previousElementSibling);

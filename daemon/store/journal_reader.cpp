@@ -136,7 +136,9 @@ void JournalReader::follow(const JournalQuery& query, std::int64_t& after,
     }
 }
 
-std::vector<JournalLine> JournalReader::oldest(const JournalQuery& query) {
+std::vector<JournalLine> JournalReader::oldest(const JournalQuery& query,
+                                               const std::function<bool(const JournalEntry&)>& wanted) {
+    constexpr std::int64_t most_searched = 20'000;
     std::vector<JournalLine> lines;
     with_database([&](Database& db) {
         Statement s(db,
@@ -144,7 +146,12 @@ std::vector<JournalLine> JournalReader::oldest(const JournalQuery& query) {
                         (query.service.empty() ? "" : " AND service IN ('', ?4, ?4 || ' A', ?4 || ' AAAA')") +
                         " ORDER BY at, seq LIMIT ?8");
         bind(s, query);
-        while (s.step()) lines.push_back(line(s));
+        s.bind(8, most_searched);
+        while (std::ssize(lines) < query.limit && s.step())
+            if (wanted({.kind = static_cast<JournalEntry::Kind>(s.number(1)),
+                        .service = s.text(5),
+                        .datacenter = s.text(6)}))
+                lines.push_back(line(s));
     });
     return lines;
 }

@@ -55,9 +55,10 @@ class JournalReader {
     /// follows the journal. Only `kind`, `what` and `notable` of the query count. Throws as read() does.
     void follow(const JournalQuery& query, std::int64_t& after,
                 const std::function<void(JournalLine&&)>& visit);
-    /// The first `limit` entries of the history from `since` until `until`. With `service`, those of other
-    /// services are left out.
-    std::vector<JournalLine> oldest(const JournalQuery& query);
+    /// The first `limit` entries of the history from `since` until `until` that are `wanted`, which sees only
+    /// their kind, service and datacenter. With `service`, those of other services are left out.
+    std::vector<JournalLine> oldest(const JournalQuery& query,
+                                    const std::function<bool(const JournalEntry&)>& wanted);
     /// The time of the oldest entry that the journal still has.
     std::optional<WallTime> begins();
     /// The time from which the history is complete, if entries have been deleted. Throws as read() does.

@@ -484,9 +484,9 @@ void IncidentTracker::annotate(Report& report) const {
 
 void IncidentTracker::backdate(Report& report) const {
     const Now now = report.at;
-    std::map<std::string_view, Instant> began;
+    std::map<std::string_view, const StoredIncident*> began;
     for (const auto& [uid, e] : open_)
-        if (now.at(e.is.since) < started_) began.emplace(e.is.id, now.at(e.is.since));
+        if (now.at(e.is.since) < started_) began.emplace(e.is.id, &e.is);
     if (began.empty()) return;
     const auto is_first_verdict = [&](Instant t) {
         return t >= started_ && t - started_ < AlarmBook::redetection;
@@ -499,8 +499,11 @@ void IncidentTracker::backdate(Report& report) const {
         auto found = began.find(incident_id(IncidentKind::check, m.check + "-" + m.target));
         if (found == began.end() && is_down)
             found = began.find(incident_id(IncidentKind::datacenter, m.datacenter));
-        if (found == began.end()) continue;
-        m.since = m.failing_since = m.first_failed = found->second;
+        const auto was_affected = [&](const std::string& name) {
+            return found->second->services.contains(name);
+        };
+        if (found == began.end() || std::ranges::none_of(m.services, was_affected)) continue;
+        m.since = m.failing_since = m.first_failed = now.at(found->second->since);
         for (const std::string& service : m.services) endpoints.try_emplace({service, m.datacenter}, m.since);
     }
     for (ServiceReport& s : report.services)
@@ -508,6 +511,21 @@ void IncidentTracker::backdate(Report& report) const {
             if (const auto found = endpoints.find({s.name, e.datacenter});
                 found != endpoints.end() && !e.fit && !e.excluded)
                 e.since = std::min(e.since, found->second);
+    // An outage began with the failure of its datacenter, or of the last one that was left.
+    std::map<std::string_view, const ServiceReport*> services;
+    for (Alarm& a : report.alarms) {
+        if (!is_of_class(a, alarm_class::outage) || !is_first_verdict(a.since)) continue;
+        if (services.empty())
+            for (const ServiceReport& s : report.services) services.emplace(s.name, &s);
+        const auto found = services.find(a.service);
+        if (found == services.end()) continue;
+        const ServiceReport& s = *found->second;
+        std::optional<Instant> latest;
+        for (const EndpointReport& e : s.endpoints)
+            if (!e.excluded && (!s.followed || s.followed->datacenter == e.datacenter))
+                latest = std::max(latest, std::optional(e.fit ? a.since : e.since));
+        if (latest && *latest < started_) a.since = *latest;
+    }
 }
 
 bool IncidentTracker::waits() const {

@@ -2,6 +2,7 @@
 """The morning after a drain, an outage, a failover and a restart: the graphs and the timeline, in a browser behind nginx."""
 
 import contextlib
+import datetime
 import json
 import re
 import sqlite3
@@ -14,6 +15,12 @@ from lab.chromium import CONTRAST
 from lab.nginx import Nginx
 
 REASON = "new <b>routers</b>"
+
+
+def check_same_time(after: str, before: str, what: str) -> None:
+    """The stop comes at least 3 s after the failure, when its incident has been stored."""
+    later = datetime.datetime.fromisoformat(after) - datetime.datetime.fromisoformat(before)
+    check(later.total_seconds() < 2, f"{what}: {before}, and after the stop {after}")
 
 
 class World(Night):
@@ -33,6 +40,12 @@ class World(Night):
     def query(self, name: str, times: int) -> None:
         for _ in range(times):
             self.fairway.ask(name)
+
+    def stop_for_two_hours(self) -> None:
+        self.fairway.stop()
+        with contextlib.closing(sqlite3.connect(self.fairway.state / "state.db", isolation_level=None)) as db:
+            equal(db.execute("UPDATE numbers SET value = value - 7200000 WHERE name = 'alive'").rowcount, 1, "the time of the last heartbeat")
+        self.fairway.start()
 
     def entries(self) -> list[str]:
         return self.texts(".timeline .what")
@@ -68,12 +81,9 @@ def _(world: World) -> None:
     wait_until("the incident is stored", lambda: "datacenter-east" in fairway.try_ctl("--json", "report", "datacenter-east").stdout, 40, every=0.5)
     world.query(SHOP, 50)
     down_since = next(i["since"] for i in fairway.status()["incidents"] if i["id"] == "datacenter-east")
-    fairway.stop()
-    with contextlib.closing(sqlite3.connect(fairway.state / "state.db", isolation_level=None)) as db:
-        equal(db.execute("UPDATE numbers SET value = value - 7200000 WHERE name = 'alive'").rowcount, 1, "the time of the last heartbeat")
-    fairway.start()
+    world.stop_for_two_hours()
     again = wait_until("east is down again", lambda: next((i["since"] for i in fairway.status()["incidents"] if i["id"] == "datacenter-east"), None), 40)
-    equal(again[:21], down_since[:21], "since when east is down")
+    check_same_time(again, down_since, "since when east is down")
 
 
 @story("every answer is counted for its datacenter, and one with three datacenters is split")
@@ -187,6 +197,23 @@ def _(world: World) -> None:
     for name in (" API.eu ", "api.eu.", f" {API.upper()}. "):
         check(API in world.fairway.ctl("status", name) and API in world.fairway.ctl("explain", name, "--client", "192.0.2.1"), name)
         check("west" in world.fairway.ctl("drain", "--service", name, "--datacenter", " West", "--reason", "typed", "--dry-run"), name)
+
+
+@story("a service that is down everywhere keeps the beginning of its outage through a long stop")
+def _(world: World) -> None:
+    def down_since() -> str:
+        wait_until("www is down", lambda: world.fairway.service(WWW)["state"].startswith("all down"), 40, every=0.2)
+        return world.fairway.service(WWW)["state_since"]
+    others = [world.sites[name] for name in ("eu", "west")]
+    for site in others:
+        site.kill()
+    before = down_since()
+    wait_until("the incidents are stored", lambda: all(world.fairway.try_ctl("report", f"datacenter-{site.site}").returncode == 0 for site in others), 40, every=0.5)
+    world.stop_for_two_hours()
+    check_same_time(down_since(), before, "since when www is down")
+    for site in others:
+        site.start()
+    wait_until("www serves", lambda: all(world.fairway.endpoint(WWW, site.site)["fit"] for site in others), 40, every=0.2)
 
 
 @story("an alarm links to its entry in the reference, and a command breaks only between words")
