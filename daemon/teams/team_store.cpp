@@ -17,6 +17,9 @@ constexpr Duration team_peers_connect_within = 5s;
 /// Every write leaves the other nodes behind for a moment.
 constexpr Duration team_doubt_lasts = 3s;
 constexpr Duration team_copy_alarm_after = 15s;
+constexpr int team_pause_factor = 4;
+/// Another node waits 2 s for this one to serve a write.
+constexpr Duration longest_team_pause = 1s;
 
 std::string left_out_text(const load::ServedTeams& served) {
     std::string text;
@@ -42,6 +45,10 @@ std::shared_ptr<const TeamStore::Snapshot> TeamStore::snapshot() const {
 void TeamStore::served(const Loaded& loaded) {
     const auto before = snapshot();
     if (before->served == loaded.teams) return;
+    if (const auto begun = std::exchange(published_at_, std::nullopt)) {
+        const Instant now = clock_now().mono;
+        next_publication_ = now + std::min(team_pause_factor * (now - *begun), longest_team_pause);
+    }
     const Cluster& cluster = loaded.model->cluster;
     if (std::exchange(cluster_, cluster) != cluster) connecting_since_ = parts_.loop.now().mono;
     etcd_.configure(loaded.teams ? cluster : Cluster());
@@ -147,8 +154,22 @@ void TeamStore::review() {
                     std::ranges::any_of(state.view.peers, differs);
     }
     if (std::exchange(reports_, reports) != reports) parts_.neighbours.tell_teams();
-    if (std::exchange(published_, copies) != copies) parts_.loader.serve_teams(std::move(copies));
+    if (copies != published_) publish(std::move(copies));
     if (has_news && started_) request_poll();
+}
+
+/// A new model is work for all services. After each, the control thread gets a multiple of that time for its
+/// decisions, and the writes of a flood are served together.
+void TeamStore::publish(TeamCopies copies) {
+    const Instant now = clock_now().mono;
+    const Instant due = published_at_ ? *published_at_ + longest_team_pause : next_publication_;
+    if (now < due) {
+        publisher_ = parts_.loop.after(due - now, [this] { review(); });
+        return;
+    }
+    published_ = copies;
+    if (const auto served = snapshot()->served; served && served->copies != copies) published_at_ = now;
+    parts_.loader.serve_teams(std::move(copies));
 }
 
 void TeamStore::request_poll() {

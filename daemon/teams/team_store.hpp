@@ -60,6 +60,7 @@ class TeamStore {
     };
 
     void tick();
+    void publish(TeamCopies copies);
     void request_poll();
     void poll();
     void clean_up();
@@ -73,6 +74,8 @@ class TeamStore {
     TeamEtcd etcd_;
     std::map<std::string, Standing> standings_;
     TeamCopies published_;
+    std::optional<Instant> published_at_; ///< unset: the loader has served them
+    Instant next_publication_{};
     TeamReports reports_;
     std::optional<Instant> started_;
     Instant connecting_since_{};
@@ -81,7 +84,7 @@ class TeamStore {
     std::vector<std::string> diverged_;
     policies::DeadAddresses dead_addresses_;
     unsigned ticks_ = 0;
-    Loop::HandlePtr timer_;
+    Loop::HandlePtr timer_, publisher_;
     std::atomic<bool> paused_ = false, poll_waits_ = false;
     mutable std::mutex mutex_;
     std::shared_ptr<const Snapshot> snapshot_ = std::make_shared<const Snapshot>(); ///< under the mutex

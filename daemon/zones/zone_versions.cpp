@@ -180,7 +180,7 @@ void ZoneVersions::follow_decisions() {
     const auto changes = [&](const auto& to) {
         return newest_->effect(decisions_, to) == Serials::Effect::changes;
     };
-    if (auto own = without_team_changes(model, decisions_, next); changes(own)) {
+    if (auto own = without_team_changes(model, decisions_, next); own != decisions_ && changes(own)) {
         if (!budget_.spend(now.mono)) return;
     } else if (own != next && changes(next) && !team_budget_.spend(now.mono)) {
         if (own == decisions_) return;
