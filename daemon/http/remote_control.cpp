@@ -24,6 +24,13 @@ std::string text_in(const std::string& file) {
 /// For the answers of a server that is replaced: a reload of the largest configuration, asked for from afar.
 constexpr auto last_answers = 60s;
 
+/// Each command takes the control thread, and writes a record to etcd beside the locks of hooks.
+bool admits_command(TeamAdmission& admission, const std::string& team) {
+    TeamAdmission::Ticket ticket(admission, team);
+    if (ticket) ticket.charge(TeamAdmission::per_second - 1);
+    return static_cast<bool>(ticket);
+}
+
 Descriptor another(const Descriptor& fd) {
     Descriptor copy(fcntl(fd.fd(), F_DUPFD_CLOEXEC, 0));
     if (!copy) throw std::runtime_error(std::strerror(errno));
@@ -120,6 +127,10 @@ HttpResponse RemoteControl::answer(const HttpRequest& request) const {
         response = answer_(read, *who);
     } else if (!denial.empty() && !route.of_teams) {
         response = error(403, denial);
+    } else if (!permissions.team.empty() && !route.of_teams &&
+               !admits_command(team_commands_, permissions.team)) {
+        response = error(429, "the team " + permissions.team +
+                                  " sends too many commands. The limit is one a second");
     } else {
         HttpRequest command = request;
         command.permissions = permissions;

@@ -9,6 +9,7 @@
 #include "daemon/base/refusals.hpp"
 #include "daemon/files/tokens.hpp"
 #include "daemon/http/routes.hpp"
+#include "daemon/teams/team_admission.hpp"
 #include "dns/server/sockets.hpp"
 
 #include <functional>
@@ -55,6 +56,7 @@ class RemoteControl {
     std::vector<std::pair<SocketAddress, Descriptor>> sockets_;
     HttpTls tls_;
     std::optional<WallTime> ends_;
+    mutable TeamAdmission team_commands_;
     mutable std::mutex mutex_;
     std::shared_ptr<const Tokens> tokens_; ///< under the mutex
     using Servers = std::vector<std::unique_ptr<HttpServer>>;

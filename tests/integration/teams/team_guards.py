@@ -118,6 +118,9 @@ def _(world: OneServer) -> None:
         others = [world.blog.put(f"n{n}.{BLOG}", address_record("10.1.2.1")).status for n in range(10)]
     statuses = collections.Counter(reply.result().status for reply in flood)
     equal((set(statuses), others), ({200, 429}, [200] * 10), f"the statuses, of which the flood has {statuses}")
+    drain = {"service": WWW, "datacenter": "west", "reason": "flood"}
+    equal({world.shop.request("POST", "/v1/drain", drain).status for _ in range(100)}, {200, 429}, "the statuses of commands")
+    world.admin.request("POST", "/v1/drain", drain).expect()
 
 
 isolate()

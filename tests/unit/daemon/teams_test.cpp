@@ -27,7 +27,7 @@ PeerCopy peer_with(const TeamVersion& version) { return {"ns2", true, version.st
 } // namespace
 
 TEST_CASE("teams: ancestry is exact in a random tree of versions") {
-    std::mt19937 random(1); // NOLINT(cert-msc32-c,cert-msc51-cpp): the test is repeatable
+    std::mt19937 random(1);
     struct Version {
         TeamVersion is;
         std::set<std::size_t> ancestors;
