@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import base64
+import concurrent.futures
+import contextlib
 import json
 import threading
 
@@ -186,24 +188,25 @@ def _(world: OneServer) -> None:
     acknowledged: list[str] = []
     done = threading.Event()
 
-    def write() -> None:
-        for number in range(250):
-            try:
-                if world.blog.put(f"n{number}.{BLOG}", address_record("10.1.2.1")).status == 200:
-                    acknowledged.append(f"n{number}.{BLOG}")
-            except OSError:
-                pass
-            if done.wait(0.02):
-                return
+    def write(name: str) -> None:
+        with contextlib.suppress(OSError):
+            if world.blog.put(name, address_record("10.1.2.1")).status == 200:
+                acknowledged.append(name)
 
-    writer = threading.Thread(target=write)
+    def keep_writing() -> None:
+        """A write begins every 10 ms, even while earlier ones wait."""
+        with concurrent.futures.ThreadPoolExecutor(20) as pool:
+            for number in range(200):
+                if not done.wait(0.01):
+                    pool.submit(write, f"n{number}.{BLOG}")
+
+    writer = threading.Thread(target=keep_writing)
     writer.start()
     wait_until("writes succeed", lambda: acknowledged, 10)
     world.fairway.upgrade()
-    before = len(acknowledged)
-    wait_until("writes succeed again", lambda: len(acknowledged) > before, 10)
     done.set()
     writer.join()
+    world.blog.put(f"after.{BLOG}", address_record("10.1.2.1")).expect()
     equal(set(acknowledged) - set(world.blog.names()), set(), "the lost names")
 
 
