@@ -2,6 +2,7 @@
 """packaging/build-site builds without a warning, and the site is complete without a network or the repository."""
 
 import html.parser
+import json
 import os
 import pathlib
 import re
@@ -19,6 +20,11 @@ from lab.chromium import Chromium  # noqa: E402
 PARTS = ["Start", "Install", "Traffic and DNS", "Databases", "Operate", "Reference"]
 QUESTIONS = {"Why not Patroni?": "questions.html#why-not-patroni", "ports": "requirements.html#ports",
              "How do I test the fence?": "drills.html#test-the-fence", "old primary": "walkthrough.html#5-bring-the-old-primary-back"}
+SEARCHES = {"firewall": "requirements.html#ports", "drain a site": "walkthrough.html#setting-an-override",
+            "west is unhealthy, but stays in rotation, because too many datacenters would be out": "alarms.html#braked",
+            "Split brain: the old primary 10.1.0.7:5432 (east) accepts writes. Stop it. Traffic stays on west.": "alarms.html#stale_claim",
+            "The name server ns2 in west is unreachable: connection refused": "alarms.html#node_lost",
+            "Only one site is left. If it fails, the service is down.": "alarms.html#redundancy_lost"}
 
 
 class Html(html.parser.HTMLParser):
@@ -46,6 +52,7 @@ class Site:
         self.lab, self.root = lab, lab.directory / "site"
         self.result = build(self.root)
         self.pages = {path: Html(path) for path in self.root.rglob("*.html")}
+        self.browser = Chromium(lab)
 
 
 @story("it builds without a warning", stop=True)
@@ -84,7 +91,7 @@ def _(site: Site) -> None:
 
 @story("opened from files in a browser, the search leads to the section that answers a question")
 def _(site: Site) -> None:
-    browser = Chromium(site.lab)
+    browser = site.browser
 
     def found(query: str) -> list[str]:
         browser.go(f"{(site.root / 'search.html').as_uri()}?q={urllib.parse.quote_plus(query)}")
@@ -92,6 +99,21 @@ def _(site: Site) -> None:
     for query, section in QUESTIONS.items():
         check(section in (best := found(query)[:3]), f"{query}: found {best}")
     equal(found("") + found("the") + found("<xyzzy>"), [], "results without a match")
+
+
+@story("the words of an operator and the text of an alarm find their section among the first five, and no excerpt has markup")
+def _(site: Site) -> None:
+    browser = site.browser
+    for query, section in SEARCHES.items():
+        browser.go(f"{(site.root / 'search.html').as_uri()}?q={urllib.parse.quote_plus(query)}")
+        best = browser.js('[...document.querySelectorAll("#results a")].map((a) => a.getAttribute("href"))')[:5]
+        check(section in best, f"{query}: found {best}")
+    quoted = browser.js(r"""SECTIONS.flatMap((s) => [...s.text.matchAll(/^Text: "(.*)"$/gm)].map((m) => [s.address, m[1].replace(/[A-Z]{3,}/g, "east")]))""")
+    check(len(quoted) > 100, f"{len(quoted)} alarms are quoted")
+    equal([address for address, text in quoted[::5] if address not in browser.js(f"search({json.dumps(text)}).slice(0, 5).map((s) => s.address)")],
+          [], "alarms that their text does not find")
+    marked = browser.js(r"SECTIONS.flatMap((s) => s.text.split('\n')).filter((line) => /<br|<!--|<img|<a |\\\\( |$)|\]\(/.test(line))")
+    equal(marked[:3], [], "text with markup")
 
 
 @story("a directory with other files is not replaced")

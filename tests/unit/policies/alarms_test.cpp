@@ -1,5 +1,6 @@
 // The table of alarms, the page that it generates, and the transitions that the book derives.
 #include "policies/incidents/alarm_book.hpp"
+#include "policies/report/alarm_texts.hpp"
 
 #include <doctest/doctest.h>
 
@@ -19,7 +20,8 @@ constexpr const char* introduction = R"(# Alarms
 <!-- Generated from policies/report/alarms.cpp: FAIRWAY_WRITE_ALARMS=1 policies_test -tc='docs/alarms.md*' -->
 
 An alarm is a condition that lasts and that an operator should know of. `fairwayctl status`, the status page, the metric
-`fairway_alarm` and Alertmanager show the current alarms. Alarms with one cause form an [incident](incidents.md).
+`fairway_alarm` and Alertmanager show the current alarms. Alarms with one cause form an [incident](incidents.md). Each entry
+quotes the usual text of its alarm, with capitals for the parts that vary.
 
 ## Beginnings and ends
 
@@ -62,8 +64,8 @@ std::string alarms_page() {
     for (const AlarmKind& kind : alarm_kinds()) {
         if (sections.contains(kind.id)) page << "\n## " << sections.at(kind.id) << "\n";
         page << "\n### `" << kind.name << (kind.name.ends_with('_') ? "NODE" : "") << "`\n\n"
-             << kind.meaning << "\n\n* Severity: " << to_string(kind.severity)
-             << "\n* Remedy: " << kind.remedy << "\n"
+             << kind.meaning << "\n\n* Text: \"" << usual_alarm_text(kind.name)
+             << "\"\n* Severity: " << to_string(kind.severity) << "\n* Remedy: " << kind.remedy << "\n"
              << edge_text("Begins with", kind.raised) << edge_text("Ends with", kind.cleared);
     }
     return page.str();
