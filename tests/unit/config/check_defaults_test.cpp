@@ -1,9 +1,14 @@
 // The defaults of database checks, and the passwords that they may not send.
+#include "config/check_types.hpp"
+#include "config/load/mapping.hpp"
 #include "config/probe_spec.hpp"
 #include "config/system/text_file.hpp"
 #include "tests/unit/config/fixture.hpp"
 
 #include <doctest/doctest.h>
+
+#include <ranges>
+#include <set>
 
 using namespace fairway;
 using namespace fairway::load;
@@ -75,4 +80,18 @@ TEST_CASE("`tls.ca` without a mode verifies the chain in postgres and mysql") {
     CHECK(std::get<MysqlCheck>(kind("type: mysql, tls: {ca: ca.pem}")).tls == SslMode::verify_ca);
     CHECK(std::get<MysqlCheck>(kind("type: mysql, tls: {ca: ca.pem, mode: prefer}")).tls == SslMode::prefer);
     CHECK(std::get<PostgresCheck>(kind("type: postgres")).tls == SslMode::prefer);
+}
+
+TEST_CASE("the schema has every check type, and every key of a type") {
+    std::set<std::string_view> names;
+    for (const CheckKind& kind : check_types()) {
+        const CheckType type = type_of(kind);
+        names.insert(type.name);
+        for (const auto word : std::views::split(type.keys, ' ')) {
+            const std::string key = "checks.*." + std::string(word.begin(), word.end());
+            CHECK_MESSAGE(find_key(key), key);
+        }
+    }
+    const auto words = words_of(find_key("checks.*.type")->words);
+    CHECK(names == std::set<std::string_view>(words.begin(), words.end()));
 }

@@ -451,3 +451,21 @@ TEST_CASE("a report is handed out again, with its age, when control does not ans
     CHECK(later.report->generation == 7);
     CHECK(later.age >= Duration::zero());
 }
+
+TEST_CASE("the newest report is renewed only if no reader has it") {
+    probes::UvLoop loop;
+    ControlThread control_thread(loop);
+    const auto count_renewals = [](Report earlier) {
+        earlier.at = now();
+        earlier.services.push_back({.name = "a.test"});
+        return earlier;
+    };
+    NewestReport reports(control_thread, count_renewals, now);
+    CHECK(reports.here()->services.size() == 1);
+    reports.changed();
+    const auto held = reports.here();
+    CHECK(held->services.size() == 2);
+    reports.changed();
+    CHECK(reports.here()->services.size() == 1);
+    CHECK(held->services.size() == 2);
+}
