@@ -35,7 +35,7 @@ TREE = {
     "policies/incidents/": ["config/*", "policies/*", "policies/report/", "policies/service/overrides/command_text.hpp",
                             "policies/service/overrides/overrides.hpp", "policies/service/when.hpp"],
     "policies/preview/": ["config/*", "policies/"],
-    "policies/teams/": ["config/*", "policies/*", "policies/report/", "policies/preview/", "policies/service/overrides/overrides.hpp"],
+    "policies/teams/": ["config/*", "policies/*", "policies/report/", "policies/preview/", "policies/choose/", "policies/service/overrides/"],
     "probes/async/": ["config/time.hpp"],
     "probes/": ["config/*", "config/json/value.hpp", "config/system/", "policies/observation.hpp", "probes/async/"],
     "dns/": ["config/*", "config/system/", "policies/answer_plan.hpp"],

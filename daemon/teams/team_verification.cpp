@@ -1,6 +1,7 @@
 #include "daemon/teams/team_verification.hpp"
 
 #include "config/load/teams/json_tree.hpp"
+#include "daemon/base/clock.hpp"
 #include "daemon/ctl/candidate_probes.hpp"
 #include "policies/teams/regressions.hpp"
 
@@ -79,8 +80,9 @@ bool needs_verification(const ChangedName& change, const Model& settings) {
            health_inputs(change.before, settings) != health_inputs(change.after, settings);
 }
 
-void verify_team_write(const std::vector<ChangedName>& changes, const Team& team, const Model& settings,
-                       TeamProblems& problems, TeamProblems& warnings) {
+policies::FailingEndpoints verify_team_write(const std::vector<ChangedName>& changes, const Team& team,
+                                             const Model& settings, TeamProblems& problems,
+                                             TeamProblems& warnings) {
     std::vector<load::BoundNamePtr> before, after;
     after.reserve(changes.size());
     for (const ChangedName& change : changes) after.push_back(change.after);
@@ -92,6 +94,16 @@ void verify_team_write(const std::vector<ChangedName>& changes, const Team& team
     const auto result = policies::compare_probed(probe_names(before, team, settings), next);
     add_findings(result.failures, "clients would lose a working endpoint, because ", problems);
     add_findings(result.warnings, "", warnings);
+    return policies::failing_endpoints(next);
+}
+
+bool has_usable_endpoint(const load::BoundNamePtr& name, const Model& settings,
+                         std::span<const policies::Override> overrides,
+                         const policies::FailingEndpoints& failing) {
+    const Model model = model_of_names({name}, settings);
+    return std::ranges::all_of(model.services, [&](const Service& s) {
+        return policies::has_usable_endpoint(model, s, overrides, failing, wall_now());
+    });
 }
 
 } // namespace fairway::daemon

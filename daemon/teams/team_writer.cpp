@@ -3,6 +3,7 @@
 #include "daemon/base/clock.hpp"
 #include "daemon/teams/team_history.hpp"
 #include "daemon/teams/team_verification.hpp"
+#include "policies/report/service_outage.hpp"
 #include "policies/service/overrides/overrides.hpp"
 
 #include <algorithm>
@@ -12,6 +13,34 @@ namespace {
 
 using policies::AppliedChange;
 using policies::entry_at;
+
+/// What the engine knows of the services that a write changes.
+struct RunningServices {
+    std::vector<Name> frozen;
+    std::set<Name> working; ///< Their clients get a healthy endpoint.
+    policies::FailingEndpoints failing;
+    std::vector<policies::Override> overrides;
+};
+
+RunningServices running_services(const policies::Engine& engine, const std::vector<Name>& names, Now now) {
+    const Model& model = engine.model();
+    RunningServices running;
+    std::ranges::copy(engine.overrides(), std::back_inserter(running.overrides));
+    for (const Name& name : names) {
+        const auto s = model.find_service(name);
+        if (!s) continue;
+        const std::string title = name.to_string();
+        if (policies::freezing(running.overrides, policies::place_of(model, model.services[*s], title),
+                               now.wall))
+            running.frozen.push_back(name);
+        const policies::ClientView view = engine.client_view(*s, now);
+        for (const auto& site : view.sites) {
+            if (site.unhealthy) running.failing.emplace(title, site.datacenter);
+            else if (site.answered) running.working.insert(name);
+        }
+    }
+    return running;
+}
 
 class TeamWrite {
   public:
@@ -122,6 +151,7 @@ class TeamWrite {
     void review_changes(const TeamEntries& before, const TeamEntries& after) {
         std::size_t removed = 0, added = 0;
         std::vector<Name> services;
+        std::vector<load::BoundNamePtr> unprobed;
         for (const Name& name : policies::changed_names(before, after)) {
             const TeamEntry &old = entry_at(before, name), &now = entry_at(after, name);
             result_.changes.push_back({name.to_string(), change_word(old, now), old.body, now.body});
@@ -135,38 +165,53 @@ class TeamWrite {
                 conflict("the service would have no address left. If that is intended, use `force`", &name);
             if (change.after->service && needs_verification(change, binder_.settings()))
                 unverified_.push_back(change);
+            else if (change.after->service) unprobed.push_back(change.after);
         }
         if (added > removed) {
             std::size_t targets = 0;
             for (const auto& [name, entry] : before) targets += binder_.bind(team_, name, entry)->targets;
             review_limit(targets, targets - removed + added, team_.max_targets, "targets");
         }
-        if (!services.empty()) review_freezes(services);
+        if (!services.empty()) review_running(services, unprobed);
     }
 
-    void review_freezes(const std::vector<Name>& names) {
-        const auto frozen = parts_.control.ask([names, &controller = parts_.controller] {
-            const policies::Engine& engine = controller.engine();
-            std::vector<Name> found;
-            std::ranges::copy_if(names, std::back_inserter(found), [&](const Name& name) {
-                const auto s = engine.model().find_service(name);
-                const std::string title = name.to_string();
-                return s && policies::freezing(
-                                engine.overrides(),
-                                policies::place_of(engine.model(), engine.model().services[*s], title),
-                                wall_now());
+    /// `after` has the services that no verification is going to probe.
+    void review_running(const std::vector<Name>& names, const std::vector<load::BoundNamePtr>& after) {
+        auto running =
+            parts_.control.ask([names, &controller = parts_.controller, &control = parts_.control] {
+                return running_services(controller.engine(), names, control.now());
             });
-            return found;
-        });
-        if (!frozen) result_ = {.status = 503, .error = "the daemon did not answer in time"};
-        for (const Name& name : frozen.value_or(std::vector<Name>()))
+        if (!running) {
+            result_ = {.status = 503, .error = "the daemon did not answer in time"};
+            return;
+        }
+        running_ = std::move(*running);
+        for (const Name& name : running_.frozen)
             conflict("the service is frozen. Write it again after `fairwayctl unfreeze`", &name);
+        if (!result_.problems.empty()) return;
+        for (const load::BoundNamePtr& name : after)
+            review_last_endpoint(name, running_.failing, result_.problems);
+    }
+
+    /// A drain or a failure may have left the service only the endpoint that the write removes.
+    void review_last_endpoint(const load::BoundNamePtr& name, const policies::FailingEndpoints& failing,
+                              TeamProblems& problems) const {
+        if (!running_.working.contains(name->service->name) ||
+            has_usable_endpoint(name, binder_.settings(), running_.overrides, failing))
+            return;
+        problems.push_back({TeamProblem::Kind::conflict, "/service/endpoints",
+                            "clients would lose their last working endpoint, because all others are "
+                            "unhealthy or out of rotation",
+                            name->service->title()});
     }
 
     void verify() {
         for (const ChangedName& change : unverified_) probed_ += change.after->targets;
         TeamProblems failures;
-        verify_team_write(unverified_, team_, binder_.settings(), failures, findings_);
+        const auto failing = verify_team_write(unverified_, team_, binder_.settings(), failures, findings_);
+        if (failures.empty())
+            for (const ChangedName& change : unverified_)
+                review_last_endpoint(change.after, failing, failures);
         is_verified_ = true;
         if (failures.empty()) return;
         result_ = team_refusal(std::move(failures));
@@ -188,6 +233,7 @@ class TeamWrite {
     std::map<Name, std::vector<std::pair<TeamEntry, load::BoundNamePtr>>> bound_; ///< kept across attempts
     std::vector<ChangedName> unverified_;
     TeamProblems findings_; ///< the warnings of the verification
+    RunningServices running_;
     bool is_verified_ = false;
     std::size_t probed_ = 0;
 };

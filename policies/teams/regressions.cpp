@@ -1,5 +1,11 @@
 #include "policies/teams/regressions.hpp"
 
+#include "policies/choose/selection.hpp"
+#include "policies/service/overrides/overrides.hpp"
+#include "policies/service/overrides/steering.hpp"
+
+#include <algorithm>
+
 namespace fairway::policies {
 namespace {
 
@@ -41,6 +47,36 @@ VerificationResult compare_probed(const ProbedModel& before, const ProbedModel& 
         while (verification.pending().contains(slot)) verification.observe(seen);
     }
     return verification.result();
+}
+
+FailingEndpoints failing_endpoints(const ProbedModel& probed) {
+    FailingEndpoints failing;
+    const Baseline baseline = baseline_of_probed(probed);
+    for (const auto& [title, sites] : baseline.services)
+        for (const auto& [datacenter, site] : sites)
+            if (site.is.worst() != Condition::works) failing.emplace(title, datacenter);
+    return failing;
+}
+
+bool has_usable_endpoint(const Model& model, const Service& service, std::span<const Override> overrides,
+                         const FailingEndpoints& failing, WallTime now) {
+    const std::string title = service.title();
+    const std::vector<unsigned> weights = weights_of(model, service, overrides, now);
+    for (std::size_t i = 0; i < service.endpoints.size(); ++i) {
+        const auto e = static_cast<EndpointIndex>(i);
+        const Endpoint& endpoint = service.endpoints[e];
+        const std::string& datacenter = model.datacenter_of(service, e).name;
+        const Place place = place_of(model, service, title, datacenter);
+        const auto is_drained = [&](const IpAddress& a) {
+            return address_drain(overrides, place, a, now) != nullptr;
+        };
+        const bool has_target =
+            endpoint.alias || endpoint.cname || !std::ranges::all_of(endpoint.addresses, is_drained);
+        if (has_target && named(service, e, weights[e]) && !excludes(ruling(overrides, place, now)) &&
+            !failing.contains({title, datacenter}))
+            return true;
+    }
+    return false;
 }
 
 } // namespace fairway::policies

@@ -157,6 +157,27 @@ def _(world: OneServer) -> None:
     world.fairway.ctl("unfreeze")
 
 
+@story("a write may not remove the endpoint that a drain or a failure has left")
+def _(world: OneServer) -> None:
+    name = f"last.{SHOP}"
+    only_east = service()
+    del only_east["service"]["endpoints"]["west"]
+    world.shop.put(name, service()).expect()
+    world.wait_answer(name, EAST)
+    world.fairway.ctl("drain", "east", "--service", name, "--reason", "repair")
+    for query in ("", "?dry_run=true"):
+        check("last working endpoint" in world.shop.put(name + query, only_east).expect(409).text, "the reason under a drain")
+    world.wait_answer(name, WEST)
+    world.applications.failing.add(EAST)
+    try:
+        world.fairway.ctl("undrain", "east", "--service", name)
+        check("last working endpoint" in world.shop.put(name, only_east).expect(409).text, "the reason during a failure")
+        world.shop.put(name + "?force=true", only_east).expect()
+    finally:
+        world.applications.failing.clear()
+    world.shop.delete(name).expect()
+
+
 @story("names survive kill -9, and a damaged file gives SERVFAIL and an alarm until it is restored")
 def _(world: OneServer) -> None:
     name, file = f"kept.{SHOP}", world.fairway.state / "teams" / "shop.names"
