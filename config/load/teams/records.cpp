@@ -36,6 +36,17 @@ std::string record_collision(const RecordView& record, const Records& others, co
     return {};
 }
 
+/// A zone file ends a record at a `;` that is neither quoted nor escaped.
+bool has_comment(std::string_view text) {
+    bool quoted = false;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        if (text[i] == '\\') ++i;
+        else if (text[i] == '"') quoted = !quoted;
+        else if (text[i] == ';' && !quoted) return true;
+    }
+    return false;
+}
+
 } // namespace
 
 Records read_team_records(const Name& name, const Name& zone, const TeamRecordSources& from,
@@ -71,7 +82,10 @@ Records read_team_records(const Name& name, const Name& zone, const TeamRecordSo
     }
     for (const Node& item : from.list ? std::span(from.list->items) : std::span<const Node>()) {
         const std::size_t known = records.size() + problems.size() + diagnostics.errors();
-        if (item.is_scalar()) read(item.text, item.file);
+        if (item.is_scalar() && has_comment(item.text))
+            problems.push_back({invalid, item.place().file,
+                                "a `;` outside of quotes would end the record. Put its text in quotes"});
+        else if (item.is_scalar()) read(item.text, item.file);
         if (records.size() + problems.size() + diagnostics.errors() == known)
             problems.push_back(
                 {invalid, item.place().file, "a record must be a text such as \"300 TXT hello\""});

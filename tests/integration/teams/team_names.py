@@ -61,6 +61,14 @@ def _(world: OneServer) -> None:
     check(f"{API} is changed" in world.fairway.ctl("history"), "the history shows it")
 
 
+@story("a semicolon cuts no record short")
+def _(world: OneServer) -> None:
+    name = f"_dmarc.{SHOP}"
+    equal(world.shop.put(name, {"records": ["300 TXT v=DMARC1; p=reject"]}).expect(400).pointers(), ["/records/0"], "the problem")
+    world.shop.put(name, {"records": ['300 TXT "v=DMARC1; p=reject"']}).expect()
+    world.shop.delete(name).expect()
+
+
 @story("If-Match and If-None-Match are exact")
 def _(world: OneServer) -> None:
     name = f"tag.{SHOP}"
@@ -78,7 +86,7 @@ def _(world: OneServer) -> None:
     file = world.lab.directory / "blog.yaml"
     text = (f"services:\n  www.{BLOG}:\n    policy: weighted\n    unchecked: true\n    ttl: 5s\n    endpoints:\n      west:\n        addresses:\n"
             f"          - 10.2.2.1\nrecords:\n  www.{BLOG}:\n    - '300 TXT \"a: b\"'\n  {BLOG}:\n    - 60 A 10.1.2.1\n")
-    file.write_text(text.replace("5s", "soon").replace("60 A", "60 NS ns.example.net. ;"))
+    file.write_text(text.replace("5s", "soon").replace("60 A", "60 NS ns.example.net. #"))
     refusal = world.fairway.ctl(*world.remote("blog"), "apply", file, expect=1)
     check(f"{file}:5:10: error" in refusal and f"{file}:14:7: error" in refusal, f"both lines in {refusal}")
     equal(world.blog.names(), {}, "the names after the refusal")
