@@ -6,14 +6,16 @@ from __future__ import annotations
 import base64
 import concurrent.futures
 import contextlib
+import http.client
 import json
 import threading
 
 import jsonschema
 import yaml
 
-from team_world import BLOG, CHECK, EAST, ONE_SERVER, SHOP, TEAMS, WEST, OneServer, address_record, isolate, service, token_of
-from world import ROOT, check, equal, story, tell, wait_until
+from team_world import API_PORT, BLOG, CHECK, EAST, ONE_SERVER, SHOP, TEAMS, WEST, OneServer, address_record, isolate, service, token_of
+from world import ROOT, ZONE, check, equal, story, tell, wait_until
+from lab.external_dns import ExternalDns, record
 
 WWW, API, POOL = (f"{label}.{SHOP}" for label in ("www", "api", "pool"))
 
@@ -272,6 +274,27 @@ def _(world: OneServer) -> None:
     equal(watch.answers(), [EAST], "the answers")
     world.fairway.configure(ONE_SERVER + TEAMS + f"services: {{{name}: {json.dumps(service()['service'])}}}")
     check(name in world.fairway.reload(expect=1), "a reload that takes the name back is refused")
+
+
+@story("joins of Kubernetes and writes of teams keep each other's names")
+def _(world: OneServer) -> None:
+    joined, token = f"app.k8s.{ZONE}", world.pki / "external-dns.token"
+    token.touch(mode=0o600)
+    token.write_text(token_of("external-dns"))
+    rules = f"kubernetes: {{east: {{external_dns_token_file: {token}}}, services: [{{names: ['*.k8s.{ZONE}'], template: web}}]}}\n"
+    world.fairway.configure(ONE_SERVER + TEAMS + rules).reload()
+    external = ExternalDns(lambda: http.client.HTTPSConnection(world.ADDRESS, API_PORT, context=world.shop.tls), "east", token_of("external-dns"))
+    with world.fairway.watch(POOL, f"kept.{SHOP}", every=0.002) as watch:
+        external.wants = [record(joined, "10.7.0.1")]
+        external.round()
+        world.wait_answer(joined, "10.7.0.1")
+        world.shop.put(f"beside.{SHOP}", service()).expect()
+        equal(world.fairway.addresses(joined), ["10.7.0.1"], "the joined name after a write")
+        external.wants.append(record("other." + joined, "10.7.0.2"))
+        external.round()
+        world.wait_answer("other." + joined, "10.7.0.2")
+        world.wait_answer(f"beside.{SHOP}", EAST)
+    equal([watch.answers(name) for name in watch.names], [["10.2.1.22"], ["10.1.1.3"]], "the answers of the team's names")
 
 
 isolate()
