@@ -196,6 +196,7 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     const bool is_unwanted = excludes(o) || all_drained || !named(t.c.service, e, state.weight);
     state.spares_primary = !o && !is_unwanted && spares_primary(t.s, t.c, e);
     const bool excluded = is_unwanted || state.spares_primary;
+    t.ends_exclusion |= state.excluded && !excluded;
     t.outdates_reason |= state.observed.readiness != state.readiness || state.excluded != excluded;
     state.observed = {state.assessment.application, state.assessment.stateful, state.readiness};
     state.excluded = excluded;

@@ -240,6 +240,7 @@ struct Turn {
     std::vector<Cause> causes{};
     bool news = false;            ///< what the plan rests on is another, even if the plan is the same
     bool outdates_reason = false; ///< A fact has changed that the reason of the answer may name.
+    bool ends_exclusion = false;  ///< The reason may still name the override.
     std::optional<Instant> fault;
     bool latched = false;      ///< something durable changed that the plan rests on
     bool frozen = false;       ///< the plan, the followed site, the latch and the switch stay as they are

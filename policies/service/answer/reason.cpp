@@ -135,7 +135,7 @@ Cause reason_of(const Turn& t, const AnswerPlan& before, const AnswerPlan& after
 
 void restate_reason(Turn& t) {
     if (!t.s.start.served() || t.s.start.resumes() || (!t.outdates_reason && t.causes.empty())) return;
-    bool is_held = t.s.frozen || (t.s.followed && t.s.claims.claimed);
+    bool is_held = t.s.frozen || t.ends_exclusion || (t.s.followed && t.s.claims.claimed);
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) is_held |= ruling_override(t.c, e) != nullptr;
     if (!is_held || t.s.pair.abstains_since) return;
     t.s.answer.reason = t.s.outage.all_excluded ? all_excluded_text()

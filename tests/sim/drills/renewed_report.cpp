@@ -44,3 +44,13 @@ TEST_CASE("a renewed report makes no new entry for a service that has not change
     for (const policies::ServiceReport& entry : kept.services)
         CHECK((entry.reason == "kept") == entry.name.starts_with("api"));
 }
+
+TEST_CASE("the reason forgets the drain of a standby when it ends") {
+    Drill s(sites(2, {{"www", ordered("east, west")}}));
+    s.runs(20s);
+    const auto reason = [&] { return s.engine().report(s.clock()).services.front().reason; };
+    REQUIRE(s.drain("www", "west").accepted);
+    CHECK(reason().find("drained") != std::string::npos);
+    REQUIRE(s.undrain("www", "west").accepted);
+    CHECK(reason().find("drained") == std::string::npos);
+}
