@@ -51,6 +51,7 @@ std::vector<std::string> services_of(const std::string& typed, const Names& name
 std::string datacenter_of(const std::string& typed, const Names& names) {
     std::string word(trimmed(typed));
     if (is_in(names.datacenters, word)) return word;
+    if (word.ends_with('.')) word.pop_back();
     const auto found = std::ranges::find(names.datacenters, lower_case(word),
                                          [](const std::string& d) { return lower_case(d); });
     return found == names.datacenters.end() ? "" : *found;
@@ -120,7 +121,7 @@ int complete_datacenter(Context& c, const std::string& key) {
     const std::string word(trimmed(c.text(key)));
     if (word.empty()) return ok;
     c.said[key] = word;
-    if (word == lower_case(word)) return ok; // The status is large, and nearly all names are in lower case.
+    if (word == lower_case(word) && !word.ends_with('.')) return ok; // Nearly all names are typed like this.
     daemon::JsonValue report;
     if (const int failed = read_report(c, report, false)) return failed;
     if (const std::string known = datacenter_of(word, Names(report)); !known.empty()) c.said[key] = known;

@@ -32,9 +32,9 @@ void print(Context& c, const JsonValue& report, const std::string& text) {
 bool settle_name(Context& c, const JsonValue& report) {
     const std::string word = c.text("name");
     const Names names(report);
-    const auto asked = [&](const std::string& name) { return asked_for(c, name, name); };
-    if (word.empty() || std::ranges::any_of(names.services, asked) ||
-        std::ranges::any_of(names.datacenters, asked))
+    const auto is_service = [&](const std::string& name) { return asked_for(c, name, ""); };
+    if (word.empty() || std::ranges::any_of(names.services, is_service) ||
+        std::ranges::count(names.datacenters, word) > 0)
         return true;
     const auto one = meant(c, word, names);
     if (one) c.said["name"] = one->service.empty() ? one->datacenter : one->service;
