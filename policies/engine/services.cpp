@@ -9,17 +9,6 @@
 namespace fairway::policies {
 namespace {
 
-/// Real changes settle in two or three turns. A service that does not continues after `unsettled_pause`.
-constexpr int most_turns_in_step = 8;
-constexpr Duration unsettled_pause = 250ms;
-
-/// What the next turn reads of this one, besides the record. Both are only stored once they are decided.
-std::size_t placement(const ServiceState& s) {
-    std::size_t digest = 2 * s.latch.active.value_or(no_endpoint) + (s.start.served() ? 1 : 0);
-    for (const EndpointState& e : s.endpoints) digest = 3 * digest + (usable_here(e) ? 1 : 0);
-    return digest;
-}
-
 /// All see, are joined, and then decide, the leader first.
 Effects take_turns(const Group& group, std::span<const ServiceContext> contexts,
                    std::vector<ServiceState>& services, DatabaseUsers& users) {
@@ -29,8 +18,10 @@ Effects take_turns(const Group& group, std::span<const ServiceContext> contexts,
     for (const Turn& t : turned) note_state(users, t.s, t.c);
     join(group, turned);
     for (Turn& t : turned) {
+        const auto joined_at = t.s.latch.active;
         if (t.led) go_along(t, turned.front());
         decide(t);
+        if (t.s.latch.active != joined_at) t.due(t.c.now.mono + 1ms); // join() depends on the active site
     }
     Effects out;
     for (Turn& t : turned) out.append(end_turn(t));
@@ -99,7 +90,7 @@ void Services::set_due(ServiceIndex s, Instant due) {
 void Services::wake_followers(ServiceState& s, Now now) {
     const std::string id = s.running ? s.running->id : "";
     if (std::exchange(s.followers_woken_for, id) == id) return;
-    for (const ServiceIndex other : followers_of(s, context(s.index, now))) mark(other);
+    for (const ServiceIndex other : followers_of(s, context(s.index, now))) set_due(other, now.mono + 1ms);
 }
 
 void Services::after_turn(ServiceIndex s, Effects& out, Now now) {
@@ -161,26 +152,10 @@ Effects Services::turn_together(const Group& group, Now now) {
 
 Effects Services::turns(Now now) {
     Effects out;
-    for (int round = 0; round < most_turns_in_step && !marked_.empty(); ++round) take_round(out, now);
-    for (const ServiceIndex s : std::exchange(marked_, {})) {
-        dirty_[s] = 0;
-        set_due(s, std::min(services_[s].due.value_or(Instant::max()), now.mono + unsettled_pause));
-    }
-    voting().announce(out, now);
-    return out;
-}
-
-/// Each marked service takes one turn. A stage may depend on a later one, so a change marks the service
-/// again.
-void Services::take_round(Effects& out, Now now) {
     std::vector<ServiceIndex> todo = std::exchange(marked_, {});
-    std::ranges::sort(todo); // the order of the configuration, whatever stirred them
-    out.transitions.reserve(out.transitions.size() +
-                            5 * todo.size()); // A failover has four, and the rest of the step adds some.
-    std::vector<std::size_t> placed;
-    placed.reserve(todo.size());
+    std::ranges::sort(todo);                  // the order of the configuration, whatever stirred them
+    out.transitions.reserve(5 * todo.size()); // A failover has four, and the rest of the step adds some.
     for (const ServiceIndex s : todo) {
-        placed.push_back(placement(services_[s]));
         const ServiceContext c = context(s, now);
         note_served(users_, s, c);
         note_state(users_, services_[s], c); // restored, or changed by a command
@@ -188,9 +163,8 @@ void Services::take_round(Effects& out, Now now) {
     }
     for (ServiceIndex s : todo)
         if (std::exchange(dirty_[s], 0)) out.append(turn(s, now)); // else it went with its group
-    for (std::size_t i = 0; i < todo.size(); ++i)
-        if (placement(services_[todo[i]]) != placed[i]) mark(todo[i]);
-    for (const ServiceIndex s : store_changed(out, now)) mark(s);
+    voting().announce(out, now);
+    return out;
 }
 
 void Services::publish_all(Effects& out) const {
@@ -203,20 +177,17 @@ std::span<ServiceState> Services::edit_all() {
     return services_;
 }
 
-std::vector<ServiceIndex> Services::store_changed(Effects& out, Now now) {
-    std::vector<ServiceIndex> changed;
-    if (edited_.empty()) return changed;
+void Services::store_changed(Effects& out, Now now) {
+    if (!makes_records_) edited_.clear();
+    if (edited_.empty()) return;
     std::ranges::sort(edited_);
     edited_.erase(std::ranges::unique(edited_).begin(), edited_.end());
     for (const ServiceIndex index : edited_) {
         ServiceState& s = services_[index];
         const RecordDigest digest = digest_of(s, model());
-        if (std::exchange(s.written, digest) == digest) continue;
-        if (makes_records_) out.services.push_back(stored(s, model(), now));
-        changed.push_back(index);
+        if (std::exchange(s.written, digest) != digest) out.services.push_back(stored(s, model(), now));
     }
     edited_.clear();
-    return changed;
 }
 
 void Services::store_all(Effects& out, Now now) {

@@ -79,11 +79,10 @@ class Services : public Part {
     /// Marks the service, and the others of its database.
     void mark_database(ServiceIndex s, Now now);
     void mark_all();
-    /// Every marked service takes turns until it no longer changes.
+    /// Every marked service takes a turn.
     Effects turns(Now now);
     void publish_all(Effects& out) const;
-    /// Stores the edited services whose records have changed, and returns them.
-    std::vector<ServiceIndex> store_changed(Effects& out, Now now);
+    void store_changed(Effects& out, Now now);
     void store_all(Effects& out, Now now);
     void mark_due(Now now);
     /// Forgets the turns under way, and marks all services.
@@ -101,7 +100,6 @@ class Services : public Part {
     void set_due(ServiceIndex s, Instant due);
     void wake_followers(ServiceState& s, Now now);
     void after_turn(ServiceIndex s, Effects& out, Now now);
-    void take_round(Effects& out, Now now);
     Effects turn(ServiceIndex s, Now now);
     Effects turn_together(const Group& group, Now now);
 

@@ -114,7 +114,7 @@ void apply(Turn& t, SwitchDecision&& d) {
     expect(d.hooks.empty() || t.s.start.served(), "no hook begins before the service is decided");
     apply(t, std::move(d.notes));
     t.out.hooks.insert(t.out.hooks.end(), d.hooks.begin(), d.hooks.end());
-    t.switch_ended = d.ended.has_value();
+    if (d.ended && d.ended->undone) t.due(t.c.now.mono + 1ms); // The site may serve already.
     if (d.ended) note_end(t.s, t.c, std::move(*d.ended));
     t.s.running.advance(std::move(d.running), d.hook_running);
     t.s.runbook.drill_held = std::move(d.drill_held);
@@ -159,10 +159,14 @@ void apply(Turn& t, LatchDecision&& d) {
     }
     if (d.first) {
         take_place(t, *d.first);
+        if (!movable_here(t.s.endpoints[*d.first]))
+            t.due(t.c.now.mono + 1ms); // it may need a failover at once
         t.s.first_place.unsure |= d.overtakable;
         t.latched |= !t.s.first_place.unsure;
     }
     if (d.move) apply(t, *d.move);
+    // A move that is undone may return to a site from which a failback is due.
+    if (d.move && d.move->change == Change::failback && t.c.votes) t.due(t.c.now.mono + 1ms);
 }
 
 } // namespace fairway::policies

@@ -242,13 +242,12 @@ struct Turn {
     bool outdates_reason = false; ///< A fact has changed that the reason of the answer may name.
     bool ends_exclusion = false;  ///< The reason may still name the override.
     std::optional<Instant> fault;
-    bool latched = false;      ///< something durable changed that the plan rests on
-    bool frozen = false;       ///< the plan, the followed site, the latch and the switch stay as they are
-    bool switch_ended = false; ///< in this turn
-    bool led = false;          ///< another of its group decides where it is
-    bool led_by_role = false;  ///< and that one follows the primary
-    bool group_split = false;  ///< fit somewhere, but nowhere where all of its group are
-    bool was_served = false;   ///< before the turn
+    bool latched = false;     ///< something durable changed that the plan rests on
+    bool frozen = false;      ///< the plan, the followed site, the latch and the switch stay as they are
+    bool led = false;         ///< another of its group decides where it is
+    bool led_by_role = false; ///< and that one follows the primary
+    bool group_split = false; ///< fit somewhere, but nowhere where all of its group are
+    bool was_served = false;  ///< before the turn
     std::vector<SiteClaim> claims{};
     bool abstains = false;        ///< this node cannot know whether its site has the primary (L30)
     bool claim_confirmed = false; ///< A second probe has seen the claim of the followed site.

@@ -75,18 +75,15 @@ void run_switch(Turn& t) {
 }
 
 void move_latch(Turn& t) {
-    if (t.led) return;
-    LatchDecision d = judge_latch(t.s, t.c);
-    // The switch may have ended because its target failed. The next turn first decides whether another is
-    // needed.
-    if (t.switch_ended && d.move && d.move->change == Change::failover) d.move.reset();
-    apply(t, std::move(d));
+    if (!t.led) apply(t, judge_latch(t.s, t.c));
 }
 
 /// Forgets what held for this turn only.
 Effects close_turn(Turn& t) {
     for (EndpointState& e : t.s.endpoints) e.delays.end_turn();
     t.s.fault_of_ours.reset();
+    // The absence of a primary is judged only once the service is served, and no probe may bring a turn.
+    if (t.has_opened() && t.c.service.follows_primary() && !t.s.claims.claimed) t.due(t.c.now.mono + 1ms);
     if (t.latched) t.s.written = unwritten; // Its plan and its hooks wait for the write.
     return std::move(t.out);
 }

@@ -211,11 +211,23 @@ std::optional<DatacenterIndex> datacenter_led_to(const Turn& leader) {
     return all[one ? answered[0].endpoint : leader.s.followed->endpoint].datacenter;
 }
 
+std::vector<bool> usable_endpoints(const ServiceState& s) {
+    std::vector<bool> usable;
+    for (const EndpointState& e : s.endpoints) usable.push_back(usable_here(e));
+    return usable;
+}
+
 } // namespace
 
 void join(const Group& group, std::span<Turn> turns) {
+    // A service is opened before the group is heard, so it needs another turn if that changes what is usable.
+    std::vector<std::pair<Turn*, std::vector<bool>>> unopened;
+    for (Turn& t : turns)
+        if (!t.s.start.served()) unopened.emplace_back(&t, usable_endpoints(t.s));
     hear_all(turns);
     press(turns);
+    for (const auto& [t, before] : unopened)
+        if (usable_endpoints(t->s) != before) t->due(t->c.now.mono + 1ms);
     for (Turn& t : turns) t.group_split = is_split(t);
     stand_in(turns);
     tell_trouble(turns.front(), trouble(group, turns));

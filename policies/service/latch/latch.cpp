@@ -145,6 +145,10 @@ void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceCon
     if (fails && outage_of_active(c, *s.latch.active, active.since).kind != Outage::Kind::none)
         return; // its runbook goes first, and begins in its time (L15)
     const bool leaves = fails || (active.group.verdict == Readiness::unready && !active.excluded);
+    // A switch has ended in this turn, as when its target failed. The next turn decides whether another is
+    // needed.
+    if (leaves && s.history.last && s.history.last->at == c.now.wall)
+        return d.notes.due.push_back(c.now.mono + 1ms);
     if (const auto when = leaves ? others_may_return(c) : std::nullopt) return d.notes.due.push_back(*when);
     if (leaves && left_to_another_node(s, c, best)) return; // that one tells when it has moved (L27)
     d.move = {best, Change::failover,

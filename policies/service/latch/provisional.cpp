@@ -45,6 +45,8 @@ bool review_provisional(LatchDecision& d, const ServiceState& s, const ServiceCo
                   false};
     else // Nodes that find the agreed place down move the service themselves.
         d.confirmed = !c.votes || c.votes->are_majority(s.latch.backers | only(c.votes->self()));
+    // From the next turn on, the site has the clients and keeps them (L10).
+    if (d.move && !movable_here(s.endpoints[agreed])) d.notes.due.push_back(c.now.mono + 1ms);
     return d.move.has_value();
 }
 

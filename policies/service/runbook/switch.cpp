@@ -34,9 +34,6 @@ std::string switch_epoch(const ServiceState& s, const ServiceContext& c) {
 
 namespace {
 
-/// An open switch depends on what changes no verdict: single probes, positions, and other services (L17a).
-constexpr Duration switch_tick = 250ms, waiting_switch_tick = 1s;
-
 /// A database has one switch at a time, whichever service began it (L15). One that would only ask for an
 /// approval leaves it to the others to ask, or to go on without.
 bool left_to_another(const ServiceState& s, const ServiceContext& c, bool asks) {
@@ -57,7 +54,6 @@ class Stage {
 
     SwitchDecision decide() {
         step();
-        if (d_.running) due(c_.now.mono + (waits() ? waiting_switch_tick : switch_tick));
         return std::move(d_);
     }
 
@@ -93,6 +89,7 @@ class Stage {
         // The failover that replaces a waiting switchover leaves no moment without a request for approval.
         if (!was_planned || d_.running || d_.done || s_.frozen || c_.service.follows_primary()) return;
         start_for_latched();
+        due(c_.now.mono + 1ms);
     }
 
     /// Under a freeze a switch still ends with its cause. One that has stopped the primary is not held, even
@@ -106,9 +103,10 @@ class Stage {
         Switch& w = *d_.running;
         if (w.is_past_fence() && (!w.rollback() || w.fence.done())) {
             w.while_frozen = d_.durable = true;
-            return;
+            return due(c_.now.mono + 1ms);
         }
         if (overtaken()) return;
+        if (w.waits()) due(c_.now.mono + 1s); // A passing probe of the old site brings no turn.
         advance_runbook(true);
     }
 
@@ -170,6 +168,7 @@ class Stage {
         begin_step(why);
     }
 
+    /// Neither a single probe of the lost datacenter nor a new position of the standby brings a turn (L17a).
     void watch_return() {
         Switch& w = *d_.running;
         const bool is_lost = w.source == Switch::Source::lost && w.step() <= SwitchStep::promote;
@@ -177,6 +176,9 @@ class Stage {
             w.source = Switch::Source::returned;
             d_.durable = true;
         }
+        const bool may_resume = w.waits_for(Wait::Cause::blocker) && (w.rollback() || w.promotion_begun());
+        if ((is_lost && !w.waits()) || w.holds_primary() || may_resume)
+            due(c_.now.mono + (w.waits() ? 1000ms : 250ms));
     }
 
     /// The process that had the switch `until` then may have begun `unfence`, and that record may be lost.
@@ -349,7 +351,7 @@ class Stage {
         const bool untouched =
             w.origin.requested() && w.no_loss() && !w.fence.begun() && !w.promotion_begun();
         if (!untouched || w.rollback() || w.wait->blocker.id != BlockerId::data_at_risk) return;
-        if (is_still_blocked()) return;
+        if (is_still_blocked()) return due(c_.now.mono + 1s); // A falling lag brings no turn.
         end_waiting(w.to + " has caught up. Nothing was fenced, so request the switch again");
     }
 
@@ -536,6 +538,8 @@ class Stage {
         }
         if (!step.ended) {
             probe_source();
+            // The turn of a frozen follower gives this service none.
+            if (is == SwitchStep::await_role && d_.running->while_frozen) due(c_.now.mono + 250ms);
             if (step.due) due(c_.now.at(*step.due));
             return;
         }

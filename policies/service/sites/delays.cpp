@@ -128,6 +128,7 @@ void end_damping(Turn& t, EndpointIndex e) {
     if (state.fit || (!state.delays.damping.returned && !state.delays.damping.suppressed)) return;
     if (t.c.votes) t.out.message.holds.push_back({t.c.service.title(), t.datacenter(e)});
     state.delays.end_damping();
+    t.due(t.c.now.mono + 1ms);
 }
 
 } // namespace fairway::policies

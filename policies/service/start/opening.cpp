@@ -460,6 +460,7 @@ void open_service(Turn& t) {
     if (t.s.frozen) { // it was restored, and still holds
         t.s.start.decide();
         t.was_served = true;
+        if (t.s.freeze.thawed) t.due(t.c.now.mono + 1ms);
         return;
     }
     // What is judged at the first moment was by checks that have not changed, unless these had not decided it
