@@ -7,6 +7,7 @@
 #include "config/title.hpp"
 
 #include <algorithm>
+#include <sstream>
 #include <string_view>
 
 namespace fairway::ctl {
@@ -118,13 +119,22 @@ bool is_known(const std::string& word, const Names& names) {
 }
 
 int complete_datacenter(Context& c, const std::string& key) {
-    const std::string word(trimmed(c.text(key)));
-    if (word.empty()) return ok;
-    c.said[key] = word;
-    if (word == lower_case(word) && !word.ends_with('.')) return ok; // Nearly all names are typed like this.
-    daemon::JsonValue report;
-    if (const int failed = read_report(c, report, false)) return failed;
-    if (const std::string known = datacenter_of(word, Names(report)); !known.empty()) c.said[key] = known;
+    const std::string typed(trimmed(c.text(key)));
+    if (typed.empty()) return ok;
+    std::optional<Names> names;
+    std::string spelled;
+    std::istringstream items(typed);
+    for (std::string item; std::getline(items, item, ',');) {
+        const std::string word = item.substr(0, item.find('='));
+        const bool is_plain = word == lower_case(word) && !word.ends_with('.'); // It needs no status.
+        if (daemon::JsonValue report; !is_plain && !names) {
+            if (const int failed = read_report(c, report, false)) return failed;
+            names.emplace(report);
+        }
+        const std::string known = is_plain ? "" : datacenter_of(word, *names);
+        spelled += (spelled.empty() ? "" : ",") + (known.empty() ? word : known) + item.substr(word.size());
+    }
+    c.said[key] = spelled;
     return ok;
 }
 

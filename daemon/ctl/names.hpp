@@ -31,8 +31,8 @@ std::optional<std::string> service_meant(Context& c, const std::string& word, Na
 /// Is anything meant by the word, be it more than one thing?
 bool is_known(const std::string& word, const Names& names);
 
-/// Puts the configured spelling of a datacenter in place of what was typed under this key. Returns as the
-/// next.
+/// Puts the configured spelling of a datacenter in place of what was typed under this key, also in a list
+/// such as `east=1,west=2`. Returns as the next.
 int complete_datacenter(Context& c, const std::string& key);
 
 /// Puts the whole name of a service in place of the first labels that were typed under this key, and

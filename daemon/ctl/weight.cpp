@@ -26,6 +26,7 @@ std::string read_weight_words(const std::string& words, std::map<std::string, un
 
 int run_weight(Context& c) {
     const bool resets = c.flag("reset");
+    if (const int failed = complete_datacenter(c, "weights")) return failed;
     std::map<std::string, unsigned> weights;
     if (const std::string wrong = resets ? "" : read_weight_words(c.text("weights"), weights); !wrong.empty())
         return complain(c, wrong);

@@ -2,7 +2,7 @@
 #include "daemon/json/what_if_words.hpp"
 
 #include "config/load/load.hpp"
-#include "daemon/ctl/command.hpp"
+#include "daemon/ctl/names.hpp"
 
 #include <algorithm>
 #include <array>
@@ -123,6 +123,7 @@ int offline(Context& c, const daemon::WhatIfWords& words) {
 }
 
 int run_what_if(Context& c) {
+    if (const int failed = c.text("config").empty() ? complete_datacenter(c, "lose") : ok) return failed;
     const daemon::WhatIfWords words{c.text("lose"), c.text("down"), c.text("load")};
     if (!c.text("config").empty()) return offline(c, words);
     const Answer answer =

@@ -197,6 +197,9 @@ def _(world: World) -> None:
     for name in (" API.eu ", "api.eu.", f" {API.upper()}. "):
         check(API in world.fairway.ctl("status", name) and API in world.fairway.ctl("explain", name, "--client", "192.0.2.1"), name)
         check("west" in world.fairway.ctl("drain", "--service", name, "--datacenter", " West", "--reason", "typed", "--dry-run"), name)
+    for site in ("WEST", "West."):
+        check(API in world.fairway.ctl("status", site), site)
+        check("west" in world.fairway.ctl("what-if", "--lose", site), site)
 
 
 @story("a service that is down everywhere keeps the beginning of its outage through a long stop")
