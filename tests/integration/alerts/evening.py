@@ -23,7 +23,7 @@ LONG = bool(os.environ.get("FAIRWAY_LONG"))
 SINCE = r"(?:\d+ \w+, )?\d\d:\d\d UTC"  # a time on another day has its date
 EAST_FAILS = rf"All checks in east have been failing since {SINCE}\."
 # The last commit of the write test may not have reached it.
-STANDBY_STATE = r"[Tt]he database in west (had caught up|was \d+ms behind)"
+STANDBY_STATE = r"[Tt]he database in west (had caught up|was [\d.]+[mµu]s behind)"
 
 
 class World(Evening):
