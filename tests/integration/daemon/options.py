@@ -69,6 +69,7 @@ class World:
 def _(world: World) -> None:
     fairway = world.fairway
     commands = re.findall(r"^  ([a-z][a-z-]+) ", fairway.ctl("--help"), re.M)
+    commands.remove("apply")  # see team_names.py
     options = {command: found for command in commands if "--dry-run" in (found := world.options(command))}
     values = {"--datacenter": "west", "--service": WWW, "--tag": "web", "--reason": "test", "--for": "1h", "--share": "30%",
               "--address": world.addresses["west"], "--over": "10m", "--to": "west"}

@@ -100,6 +100,8 @@ def _(world: OneServer) -> None:
     check("No name differs" in world.fairway.ctl("apply", file, "--team", "blog", "--prune"), "the export is the same")
     file.write_text("services: {}\n")
     check("2 of the team's 2 names" in world.fairway.ctl("apply", file, "--team", "blog", "--prune", expect=1), "an emptied file")
+    world.fairway.ctl("apply", file, "--team", "blog", "--prune", "--force", "--hand-over", "--reason", "test", "--dry-run")
+    equal(len(world.blog.names()), 2, "the names after a dry run")
     world.fairway.ctl("apply", file, "--team", "blog", "--prune", "--force")
     equal(world.blog.names(), {}, "the names after a forced prune")
     check(WWW in world.shop.names(), "the other team keeps its names")
