@@ -2,6 +2,7 @@
 
 #include "daemon/json/serialize.hpp"
 #include "policies/engine/engine.hpp"
+#include "policies/service/lasting.hpp"
 
 #include <algorithm>
 #include <set>
@@ -95,6 +96,8 @@ void SimStore::check_records(const daemon::StateWrite& write) {
         if (written == written_.end()) continue;
         const policies::StoredService current = engine_->record(s, written->second.at);
         if (current.packed == written->second.record->packed) continue;
+        // A service that has returned keeps this remnant until its state changes.
+        if (policies::is_only_database(written->second.record->fields())) continue;
         const std::string changed = differences(written->second.record->fields(), current.fields(), "");
         if (changed.empty()) continue;
         problem_("the record of " + current.service + " has changed, and was not stored:" + changed);
