@@ -1,6 +1,6 @@
 
-#include "config/load/idna.hpp"
 #include "config/check_types.hpp"
+#include "config/load/idna.hpp"
 #include "config/load/kind_readers.hpp"
 #include "config/load/programs.hpp"
 #include "config/load/secret_file.hpp"

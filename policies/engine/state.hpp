@@ -9,7 +9,7 @@ struct Engine::State : Part {
     friend class Engine;
 
     explicit State(Instant start) : parts_{.started = start} { connect(); }
-    State(const State& other) { *this = other; }
+    State(const State& other) : Part(other) { *this = other; }
     State& operator=(const State& other);
 
     /// `body(out)` takes the event in, and marks the services that it concerns.

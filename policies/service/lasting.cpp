@@ -466,7 +466,7 @@ RecordDigest digest_of(const ServiceState& s, const Model& model) {
     Digester digester(at);
     digester("service", model.services[s.index].title());
     describe(digester, s);
-    return std::move(digester).all().value | 1;
+    return std::move(digester).all().value | 1; // NOLINT(performance-move-const-arg): all() needs an rvalue
 }
 
 StoredService stored_switch(const ServiceState& s, const Model& model) {
