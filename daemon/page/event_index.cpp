@@ -297,8 +297,8 @@ Event EventIndex::completed(const Event& event) const {
          other != events_.end() && other->first < e.last + same_cause; ++other) {
         const Event& c = other->second;
         if (c.kind != Event::Kind::command || c.refused) continue;
-        const bool approves = c.title == "approve" && c.subject == e.subject &&
-                              c.since <= e.ended.value_or(WallTime::max()) + 1s;
+        const bool approves =
+            c.title == "approve" && c.subject == e.subject && (!e.ended || c.since <= *e.ended + 1s);
         const bool requests = (c.title == "switch" || c.title == "failover" || c.title == "failback") &&
                               !e.service.empty() && means(c.service, e.service) &&
                               (c.datacenter.empty() || c.datacenter == e.to) &&
