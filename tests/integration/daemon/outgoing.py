@@ -147,7 +147,7 @@ def _(world: World) -> None:
     said = world.remote_status(server.url, "--ca-file", world.lab.directory / "private.pem")
     check("certificate" in said and not server.targets, f"{server.targets}: {said}")
     world.remote_status(server.url)
-    equal(server.targets, ["/v1/status", "/v1/version"], "the requests without --ca-file")
+    equal(server.targets, ["/v1/status?view=summary", "/v1/version"], "the requests without --ca-file")
 
 
 @story("webhooks, hooks and fairwayctl obey the proxy variables, but etcd and plain HTTP to loopback do not")
