@@ -78,7 +78,8 @@ using TeamDocumentPtr = std::shared_ptr<const TeamDocument>;
 enum class TeamStanding : std::uint8_t {
     current,
     unconfirmed, ///< it could not be compared with etcd or with the other nodes
-    behind,      ///< another node has a newer one, so no zone with its names is transferred
+    uncompared,  ///< likewise, but the node is still starting, so no zone with its names is transferred
+    behind,      ///< another node has a newer one, with the same consequence
     missing,     ///< there is none, with the same consequence
 };
 

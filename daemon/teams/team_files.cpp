@@ -58,7 +58,7 @@ TeamCopies first_team_copies(const Model& model, const TeamCopies* running) {
             continue;
         }
         const auto [document, problem] = TeamFiles(model.state.directory).read(team.name);
-        if (document) copy = {document, model.cluster ? unconfirmed : current};
+        if (document) copy = {document, model.cluster ? uncompared : current};
         else if (!model.cluster && problem.empty()) copy = {std::make_shared<const TeamDocument>(), current};
         else copy = {nullptr, running && problem.empty() ? unconfirmed : missing};
     }

@@ -64,13 +64,16 @@ TeamStanding standing_of(const CopyView& view, bool in_sync, bool is_new) {
     const auto is_ahead = [&](const PeerCopy& p) { return p.stamp && p.stamp->generation > own; };
     if (!view.own && !is_new) return TeamStanding::missing;
     if (std::ranges::any_of(view.peers, is_ahead)) return TeamStanding::behind;
+    if (!view.own) return TeamStanding::unconfirmed;
+    // The doubt withholds transfers only briefly, because secondaries need the failovers of a lone survivor.
+    const TeamStanding doubted = view.starting ? TeamStanding::uncompared : TeamStanding::unconfirmed;
     // Only etcd decides which of two diverged copies counts.
-    if (!view.own || (!in_sync && peer_beyond(view, *view.own))) return TeamStanding::unconfirmed;
+    if (!in_sync && peer_beyond(view, *view.own)) return doubted;
     const auto informed =
         std::ranges::count_if(view.peers, [&](const PeerCopy& p) { return in_sync || p.stamp; });
     const bool is_confirmed =
         is_compared_with(view, static_cast<std::size_t>(informed)) || (in_sync && !view.starting);
-    return is_confirmed ? TeamStanding::current : TeamStanding::unconfirmed;
+    return is_confirmed ? TeamStanding::current : doubted;
 }
 
 } // namespace fairway::policies

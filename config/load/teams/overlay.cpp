@@ -29,7 +29,7 @@ class TeamOverlay {
     void add(const Team& team, const TeamCopy& copy) {
         UnheardSource unknown{.source = {team.name}};
         if (copy.standing != TeamStanding::current) unknown.domains = team.names;
-        if (copy.standing >= TeamStanding::behind) withhold_zones(team);
+        if (copy.standing >= TeamStanding::uncompared) withhold_zones(team);
         const TeamEntries none;
         const TeamEntries& entries = copy.document ? copy.document->entries : none;
         for (const auto& [name, bound] : served_.binder->bind_all(team, entries)) {

@@ -85,7 +85,8 @@ TEST_CASE("teams: a node denies names only with a copy that it could confirm") {
     CHECK(standing_of({old}, false, false) == current); // It is the only name server.
     CHECK(standing_of({old, {peer_with(old)}, 3}, false, false) == current);
     CHECK(standing_of({old, {}, 3}, true, false) == current);
-    CHECK(standing_of({old, {}, 3, true}, true, false) == unconfirmed);
+    CHECK(standing_of({old, {}, 3, true}, true, false) == uncompared);
+    CHECK(standing_of({newest, {peer_with(after_writes(old, {2}))}, 3, true}, false, false) == uncompared);
     CHECK(standing_of({old, {}, 3}, false, false) == unconfirmed);
     CHECK(standing_of({old, {{"ns2", true}}, 3}, false, false) == unconfirmed);
     CHECK(standing_of({newest, {peer_with(after_writes(old, {2}))}, 3}, false, false) == unconfirmed);
