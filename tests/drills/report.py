@@ -6,7 +6,7 @@ import time
 
 from lab.story import check  # noqa: F401
 
-# docs/internals/measurements.md has this table, with these names.
+# docs/internals/measurements.md explains these columns.
 HEAD = ["scenario", "removed", "removed at resolver", "first success", "failed", "writes lost", "wrong answers", "restored", "notes"]
 
 
