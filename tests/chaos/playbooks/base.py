@@ -51,7 +51,7 @@ systemctl start postgresql@15-main
 class AnsibleJob(Job):
     scenario: type["AnsibleScenario"]
     package: pathlib.Path
-    old_package: pathlib.Path | None  # of version 0.3.0, in the same repository
+    old_package: pathlib.Path | None  # of the previous release, in the same repository
 
     def run(self) -> tuple[History, list[Violation]]:
         return self.scenario(self).run()
