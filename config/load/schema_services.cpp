@@ -112,7 +112,8 @@ constexpr Key services_keys[] = {
      "percentage of its clients."},
     {"services.*.unchecked", boolean, "false",
      "Confirms that the service intentionally has no health check."},
-    Key{"services.*.on_all_down", word, "`as_if_all_up`; with `stateful` checks `last_good`",
+    Key{"services.*.on_all_down", word,
+        "the policy among the best unhealthy sites; with `stateful` checks `last_good`",
         "The DNS answer when no healthy datacenter is in rotation. `as_if_all_up` applies the policy as if "
         "all were "
         "healthy, and `last_good` keeps the last healthy ones. `all` returns all addresses, `static` fixed "
