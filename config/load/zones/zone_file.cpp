@@ -202,7 +202,7 @@ class ZoneReader {
         if (range->count() > most_generated || generated_ > most_generated_in_all)
             return fail(e, "$GENERATE would make " + std::to_string(range->count()) +
                                " records, and one line may make at most " + std::to_string(most_generated) +
-                               " of one line and " + std::to_string(most_generated_in_all) + " of a zone");
+                               ", and a zone " + std::to_string(most_generated_in_all));
         // No number is longer than the last one.
         generated_bytes_ +=
             range->count() * generated(trimmed(rest), range->last).value_or(std::string(rest)).size();
