@@ -4,7 +4,7 @@
     tests/bench/paired.py --build DIR --against DIR [--pairs 21]
 
 Both are release builds with the same options. Needs root, two idle cores, nginx and PostgreSQL. Exits with 1 if a median exceeds 1.05.
-Answers are measured in turns, in alternating order. Probes are measured in both daemons at the same time.
+Answers are measured in turns, in alternating order. Probes are measured in four daemons of each build at the same time.
 """
 
 import argparse
@@ -18,18 +18,20 @@ from collections.abc import Iterator
 
 import front
 import health
-from lab import Lab
+from lab import Fairwayd, Lab
 from lab.pki import authority, issue
 
 MAX_RATIO = 1.05
 PROBE_SECONDS = 4  # two intervals
+DAEMONS = 4  # of each build
 
 Figures = Iterator[tuple[str, list[float]]]
 
 
-def each_build(options: argparse.Namespace) -> Iterator[str]:
+def each_build(options: argparse.Namespace, old_first: bool = False) -> Iterator[str]:
     """Selects the daemon that the lab starts."""
-    for name, build in (("new", options.build), ("old", options.against)):
+    builds = [("new", options.build), ("old", options.against)]
+    for name, build in reversed(builds) if old_first else builds:
         os.environ["FAIRWAY_BUILD"] = str(build.resolve())
         yield name
 
@@ -53,20 +55,26 @@ def probes(lab: Lab, options: argparse.Namespace) -> Figures:
     authority(lab.directory)
     issue(lab.directory, "web", f"subjectAltName=DNS:{health.HOST}")
     http = f"type: http, port: {health.PORT}, path: /NAME"
-    for figure, names, kind in (("HTTP", 250, http), ("HTTP-reuse", 250, f"{http}, reuse: true"), ("PostgreSQL", 5, health.database(lab))):
-        new, old = [health.fairway(lab, f"{name}-{figure}", names, "hold_down: 0s", kind=kind)[0] for name in each_build(options)]
+    for figure, names, kind in (("HTTP", 250, http), ("HTTP-reuse", 250, f"{http}, reuse: true"), ("PostgreSQL", 2, health.database(lab))):
+        # One daemon can cost some per cent more than another of the same build, for as long as it runs. So each build gets several, in both orders.
+        daemons: dict[str, list[Fairwayd]] = {"new": [], "old": []}
+        for turn in range(DAEMONS):
+            for name in each_build(options, old_first=turn % 2 == 1):
+                daemons[name].append(health.fairway(lab, f"{name}{turn}-{figure}", names, "hold_down: 0s", kind=kind)[0])
+        servers = daemons["new"] + daemons["old"]
         time.sleep(14)  # until every verdict is reached and stored
         ratios = []
         for _ in range(options.pairs):
             earlier = health.requests(lab)
-            before = {server: health.clock(server.process.pid) for server in (new, old)}
+            before = {server: health.clock(server.process.pid) for server in servers}
             time.sleep(PROBE_SECONDS)
-            used = {server: health.clock(server.process.pid) - before[server] for server in before}
+            used = {server: health.clock(server.process.pid) - before[server] for server in servers}
             sent = health.requests(lab) - earlier
-            probe_ratio = 1 if figure == "PostgreSQL" else sent[new.name] / sent[old.name]  # only nginx logs them
-            ratios.append(used[new] / used[old] / probe_ratio)
-        new.stop()
-        old.stop()
+            cost = {name: sum(used[server] / (1 if figure == "PostgreSQL" else sent[server.name]) for server in own)  # only nginx logs probes
+                    for name, own in daemons.items()}
+            ratios.append(cost["new"] / cost["old"])
+        for server in servers:
+            server.stop()
         yield f"probe, {figure}", ratios
 
 
