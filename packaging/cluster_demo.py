@@ -77,9 +77,19 @@ class Cluster:
         for node in self.nodes.values():
             node.wait_ready()
         wait_until("all name servers are connected", lambda: all(map(self.hears_all, self.nodes)), 20)
-        self.until_answered("all datacenters are in rotation", set(self.sites), within=20)
+        wait_until("all datacenters are in rotation", partial(self.return_repaired_sites, set()), 20)
         say("All name servers are connected, and all datacenters are in rotation.")
         return self
+
+    def return_repaired_sites(self, forced: set[str]) -> bool:
+        """Ends the wait of the sites that are damped for recovering twice, as an operator would. Returns whether all are in rotation."""
+        endpoints = [(node, e) for node in self.nodes.values() for e in node.service(WWW)["endpoints"]]
+        for node, endpoint in endpoints:
+            if endpoint["suppressed"] and (site := endpoint["datacenter"]) not in forced:
+                say(f"{site} has recovered twice, and would have to pass for some minutes. Ending that wait with `force up`.")
+                node.ctl("force", "up", site, "--for", "2s", "--reason", "repaired")
+                forced.add(site)
+        return all(e["in_plan"] for _, e in endpoints)
 
     def kill(self, datacenter: str) -> None:
         """Kills its web server and its name server."""
