@@ -129,6 +129,10 @@ class ReportBuilder {
         WallTime first = WallTime::max();
         ServiceOutage last;
     };
+    struct RecordedOutage {
+        ServiceOutage outage;
+        bool from_peer = false;
+    };
 
     bool is_drill() const { return event_ && event_->drill; }
     bool is_of_whole_datacenter() const {
@@ -153,23 +157,31 @@ class ReportBuilder {
     void add_outage(const JournalLine& line, bool open) {
         const ServiceOutage o = stored_outage(line.entry);
         if ((o.end == ServiceOutage::End::open) != open || !belongs(o, line.entry.at)) return;
-        // The records of the nodes of a cluster arrive together, so only the latest outage can be the same
-        // one.
+        // The records of the nodes of a cluster arrive together, and a failover is recorded again when its
+        // data loss has become known. So only the latest outage or the latest failover can be the same one.
         const bool from_peer = line.entry.what == peer_outage_evidence;
-        const auto [latest, fresh] = uncounted_.try_emplace(o.service, o, from_peer);
-        auto& [known, known_from_peer] = latest->second;
-        if (fresh) return;
-        // An outage is recorded again when its data loss has become known.
-        if (known.began == o.began || ((from_peer || known_from_peer) && overlap(known, o)))
-            latest->second = {combined(known, o), from_peer || known_from_peer};
-        else count(std::exchange(latest->second, {o, from_peer}).first);
+        std::vector<RecordedOutage>& recent = uncounted_[o.service];
+        for (RecordedOutage& known : recent) {
+            const bool of_peers = from_peer || known.from_peer;
+            if (known.outage.began != o.began && !(of_peers && overlap(known.outage, o))) continue;
+            known = {combined(known.outage, o), of_peers};
+            return;
+        }
+        const auto is_final = [&](const RecordedOutage& known) {
+            return o.end == ServiceOutage::End::failed_over ||
+                   known.outage.end != ServiceOutage::End::failed_over;
+        };
+        for (const RecordedOutage& known : recent)
+            if (is_final(known)) count(known.outage);
+        std::erase_if(recent, is_final);
+        recent.push_back({o, from_peer});
     }
 
     void count(const ServiceOutage& o) {
         Affected& a = affected_[o.service];
         a.downtime.add(o, event_ ? WallTime::min() : since_, event_ ? WallTime::max() : until_, subject_.now);
         a.first = std::min(a.first, o.began);
-        a.last = o;
+        if (o.began >= a.last.began) a.last = o;
         if (event_ && !is_drill()) first_ = std::min(first_, o.began);
     }
 
@@ -182,7 +194,8 @@ class ReportBuilder {
         for (const JournalLine& line : journal_.read(
                  {.kind = kind, .what = outage_evidence, .limit = INT64_MAX, .newest_per_service = true}))
             add_outage(line, true);
-        for (const auto& [name, latest] : uncounted_) count(latest.first);
+        for (const auto& [name, recent] : uncounted_)
+            for (const RecordedOutage& known : recent) count(known.outage);
         for (const auto& [name, a] : affected_) services_.insert(name);
     }
 
@@ -384,8 +397,7 @@ class ReportBuilder {
     WallTime first_; ///< the earlier of `since_` and the first failed probe of an incident
     std::set<std::string> services_;
     std::map<std::string, Affected> affected_;
-    /// The latest outage of each service, and whether another node has recorded it.
-    std::map<std::string, std::pair<ServiceOutage, bool>> uncounted_;
+    std::map<std::string, std::vector<RecordedOutage>> uncounted_; ///< at most two of each service
     std::map<std::string, std::string> waiting_; ///< the record of each service's latest `switch-waiting`
     Timeline timeline_;
     Json actions_ = Json::array();

@@ -174,6 +174,24 @@ def _(world: World) -> None:
     check(service(world.period(), names[-1])["until"], "the outages have ended")
 
 
+@story("a failover counts once if another outage precedes the count of its lost writes")
+def _(world: World) -> None:
+    name, start = "lossy.example.com", int(time.time()) - 600
+
+    def record(began: int, ended: int, end: str, loss: int | None) -> str:
+        times = {key: time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(start + t)) for key, t in (("began", began), ("ended", ended))}
+        return json.dumps(times | {"cause": "database", "end": end, "to": "west", "has_database": True, "data_loss_ms": loss})
+
+    with contextlib.closing(sqlite3.connect(world.fairway.state / "journal.db", timeout=60, isolation_level=None)) as journal:
+        for outage in (record(0, 40, "failed_over", None), record(60, 62, "recovered", 0), record(0, 40, "failed_over", 45_000)):
+            journal.execute("INSERT INTO evidence(kind,at,what,service,datacenter,who,origin,record,result) "
+                            "SELECT kind,at,what,?,datacenter,who,origin,?,result FROM evidence WHERE what = 'outage' ORDER BY seq DESC LIMIT 1",
+                            (name, outage))
+    found = service(world.period(), name)
+    equal((found["outages"], found["downtime_ms"], found["rpo"]["achieved_ms"], found["last_outage"]["end"]), (2, 42_000, 45_000, "recovered"),
+          "outages, downtime, data loss and the last end")
+
+
 @story("a large, pruned journal of an older version gives a bounded report that names its gaps")
 def _(world: World) -> None:
     world.fairway.stop()
