@@ -138,6 +138,7 @@ void Adoption::updated(const Loaded& loaded, Loader::Update what) {
     parts_.zones.served(loaded);
     parts_.teams.served(loaded);
     refused(what, "");
+    if (what == signatures) update_signature_alarm();
 }
 
 /// Without a reason the update is in force.
@@ -183,15 +184,17 @@ void Adoption::prove_good() {
 void Adoption::review_signatures() {
     renewal_ = parts_.loop.after(look_at_signatures_every, [this] { review_signatures(); });
     const auto signing = parts_.front.snapshot()->fixed->signing;
+    if (signing && signing->is_due()) parts_.loader.renew_signatures();
+    else renewal_error_.clear();
+    update_signature_alarm();
+}
+
+void Adoption::update_signature_alarm() {
+    const auto signing = parts_.front.snapshot()->fixed->signing;
     std::vector<std::string> invalid;
-    if (signing && signing->is_due()) {
-        parts_.loader.renew_signatures();
-        const Model& model = parts_.controller.engine().model();
+    if (signing && signing->is_due())
         for (const std::size_t z : signing->invalid_zones())
-            invalid.push_back(model.zones.at(z).name.to_string());
-    } else {
-        renewal_error_.clear();
-    }
+            invalid.push_back(parts_.controller.engine().model().zones.at(z).name.to_string());
     parts_.alarms.signatures(invalid, renewal_error_);
 }
 

@@ -59,6 +59,7 @@ class Adoption {
     void reload_remote(const ControlSettings& settings);
     void prove_good();
     void review_signatures();
+    void update_signature_alarm();
     void review_data_files();
 
     const Parts parts_;
