@@ -118,6 +118,18 @@ def link_fails(world: World) -> None:
     equal(len(copies(world)), 1, "copies")
 
 
+@scenario("a connection that is lost during rejoin is a refusal, and the next run reports the rows of a rewind that went on unseen")
+def connection_lost(world: World) -> None:
+    east, west = with_lost_row(world)
+    ssh = world.lab.directory / "ssh-that-breaks"
+    ssh.write_text("""#!/bin/sh\n"$@" | awk '/^@doing saving/ { status = 255 } !status { print } END { exit status }'\n""")
+    ssh.chmod(0o755)
+    world.hook("rejoin", east, west, REFUSED, "stopped responding", conf=f'remote=({ssh} "${{remote[@]}}")')
+    east.replicates(west)
+    equal(lost_rows(world.hook("rejoin", east, west), east), {-1}, "the lost rows")
+    check("FAIRWAY_LOST_COMMITS" not in world.hook("rejoin", east, west), "they are reported once")
+
+
 @scenario("the copy has its own tablespaces and WAL, and when it runs it neither archives, nor replicates, nor accepts writes")
 def own_files(world: World) -> None:
     world.clear(world.east, world.west)

@@ -142,7 +142,10 @@ rejoin() { # PRIMARY... SUPERSEDED DISCARDS
     else
         require_source
         find_divergence
-        if superseded && [[ $diverged == no ]]; then say FAIRWAY_LOST_COMMITS=0; fi
+        if superseded && [[ $diverged == no ]]; then
+            say FAIRWAY_LOST_COMMITS=0
+            confirm_report # of an earlier failover
+        fi
         rewind_if_diverged
         [[ $postmaster ]] || stop_server
         if [[ $leader_slot ]]; then # the new primary used a slot when it was a standby
@@ -154,6 +157,7 @@ rejoin() { # PRIMARY... SUPERSEDED DISCARDS
         within $((seconds - SECONDS - 8)) streams_or_died ||
             { require_source; fail "the database is a standby, but does not stream from $leader. Read its log."; }
     fi
+    repeat_report
     say "the database of $site streams from $leader"
     report name "$name"
     if holds "count(*) > 0 FROM pg_replication_slots WHERE NOT active"; then report idle_slots 1; fi

@@ -44,9 +44,22 @@ save_wal() {
         (umask 077 && mkdir -p "$copy/pg_wal" "$copy/configuration") && cp "${files[@]}" "$data"/pg_wal/*.history "$copy/pg_wal" &&
         count_commits "$data/pg_wal" "$timeline" "$fork" >"$copy/commits" &&
         cp -a --remove-destination "${own[@]}" "$copy/configuration" && ln -sfn "$copy" "$saved_wal/unfinished" &&
+        echo "$copy" >"$saved_wal/unreported" &&
         find "$saved_wal" "$copy" "$copy"/{pg_wal,configuration} -maxdepth 1 \( -type f -o -type d \) -exec sync {} +; } ||
         fail "the divergent WAL cannot be copied to $saved_wal. The server stays fenced. Make room there or set saved_wal, and run rejoin again."
 }
+
+# The output of a run may not have reached Fairway, so each run reports the lost commits until one has confirmed that.
+repeat_report() {
+    [[ -s $saved_wal/unreported ]] || return 0
+    if [[ ! ${copy:-} ]]; then
+        read -r copy <"$saved_wal/unreported"
+        report_lost_commits "$copy" "$copy/pg_wal"
+    fi
+    report unreported 1
+}
+
+confirm_report() { rm -f "$saved_wal/unreported"; }
 
 replayed_all() { read_control; [[ $state == 'in archive recovery' ]] || stopped; }
 
