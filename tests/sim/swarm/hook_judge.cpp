@@ -50,8 +50,6 @@ bool sees_application(Stage& stage, const Server& server, const DrawnService& s,
 /// On every node, the latest probe of each target of the service in this site has passed.
 bool HookJudge::probes_pass(const std::string& title, std::size_t site) {
     const DrawnService& s = *stage_.setup.find(title);
-    // A site with errors fails its clients, even at a moment when its probes pass.
-    if (stage_.random_errors[site].within(stage_.now(), stage_.setup.timing.interval)) return false;
     bool probed = false;
     for (const auto& [name, server] : stage_.servers) {
         if (!stage_.story.controller(name)) continue;

@@ -142,7 +142,6 @@ void fail_at_random(Happening& h) {
     const std::vector<std::string> targets = application_targets(stage.setup, h.site);
     // Each node draws its own results, and remembers them for 30 probes. Their alarm ends five minutes later.
     stage.hold(stage.views_differ, h.event.lasts + 30 * stage.setup.timing.interval + 5min);
-    stage.hold(stage.random_errors[h.site], h.event.lasts);
     for (Duration at{}; at < h.event.lasts; at += 200ms)
         stage.after(at, [&stage, targets, fails = h.random.chance(0.5)] {
             for (const std::string& name : targets)

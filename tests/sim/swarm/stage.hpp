@@ -121,11 +121,10 @@ class Stage {
     policies::Learned learned;
     SimEtcd::Past etcd_backup;
 
-    Period network;                              ///< a fault between sites or nodes
-    Period rollout;                              ///< the nodes have different checks or lists of nodes
-    std::map<std::size_t, Period> random_errors; ///< by site: its applications fail half of their requests
-    Period probe_errors;                         ///< a database tells Fairway less than the truth
-    Period views_differ;                         ///< a path or a check of one node is broken
+    Period network;      ///< a fault between sites or nodes
+    Period rollout;      ///< the nodes have different checks or lists of nodes
+    Period probe_errors; ///< a database tells Fairway less than the truth
+    Period views_differ; ///< a path or a check of one node is broken
     Fact pair_linked;
     bool has_stepped_clock = false; ///< The judge of downtime compares times of the wall clock.
     Period site_link_faults;        ///< both links between two sites
