@@ -6,7 +6,7 @@ import time
 
 from lab.story import check  # noqa: F401
 
-# docs/internals/measurements.md explains these columns.
+# The help of tests/drills/run explains these columns.
 HEAD = ["scenario", "removed", "removed at resolver", "first success", "failed", "writes lost", "wrong answers", "restored", "notes"]
 
 
