@@ -16,6 +16,13 @@ class FailureCount {
     static constexpr unsigned window = 30;
 
     unsigned value() const { return static_cast<unsigned>(std::popcount(history_)); }
+    /// Includes the present row of failures, which may still become an outage.
+    unsigned with_row() const {
+        FailureCount ended = *this;
+        ended.end_row();
+        return ended.value();
+    }
+    bool has_just_failed() const { return row_ > 0 || (history_ & 1) != 0; }
     /// It has passed `rise` probes since its last outage, in a row or not.
     bool is_working() const { return passes_needed_ == 0; }
 
@@ -23,7 +30,7 @@ class FailureCount {
     /// Returns whether it has counted one.
     bool note_pass() {
         const bool ends_row = row_ > 0;
-        for (; row_ > 0; --row_) add(true);
+        end_row();
         add(false);
         in_outage_ = false;
         if (passes_needed_ > 0) --passes_needed_;
@@ -40,6 +47,10 @@ class FailureCount {
     void add(bool failed) { history_ = (history_ << 1 | (failed ? 1 : 0)) & ((1U << window) - 1); }
 
   private:
+    void end_row() {
+        for (; row_ > 0; --row_) add(true);
+    }
+
     std::uint32_t history_ = 0; ///< The lowest bit is the newest probe.
     std::uint8_t row_ = 0, passes_needed_ = 0;
     bool in_outage_ = false;

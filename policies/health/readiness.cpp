@@ -292,8 +292,8 @@ const MemberState* culprit(const BoundEndpoint& bound, std::span<const MemberSta
 }
 
 std::string count_text(const MemberState& m) {
-    return std::to_string(m.health.count.value()) + " of its last " + std::to_string(FailureCount::window) +
-           " probes";
+    return std::to_string(m.health.count.with_row()) + " of its last " +
+           std::to_string(FailureCount::window) + " probes";
 }
 
 std::string errors_text(const MemberState& m) {

@@ -136,21 +136,22 @@ bool is_count_in_question(const MemberState& m) {
     if (!h.count.is_working()) return false;
     if (h.works.verdict == Readiness::unready) return h.errors->struggles || h.count.value() > 0;
     return limits_failures(*m.spec.check) &&
-           (h.errors->relapsed || h.count.value() >= failure_limit(*m.spec.check));
+           (h.errors->relapsed || h.count.with_row() >= failure_limit(*m.spec.check));
 }
 
 CountVerdict judge_count(const MemberState& m, const Background& background, Instant now) {
     const MemberHealth& h = m.health;
     if (!is_count_in_question(m)) return CountVerdict::unchanged;
     const auto exceeds = [&](unsigned limit) {
-        return h.count.value() >= limit + steepness * background.count;
+        return h.count.with_row() >= limit + steepness * background.count;
     };
     const bool stands_out = exceeds(failure_limit(*m.spec.check));
     // Once the cluster has taken it out, the passes between its errors must not outvote the other nodes.
     const bool joins_others = h.errors->relapsed && exceeds(Errors::relapse);
+    // Only a failure removes it. After a pass, its errors may have ended.
+    const bool fails = stands_out && h.count.has_just_failed();
     if (h.works.verdict == Readiness::ready)
-        return (stands_out || joins_others) && !rests(h, now) ? CountVerdict::struggles
-                                                              : CountVerdict::unchanged;
+        return (fails || joins_others) && !rests(h, now) ? CountVerdict::struggles : CountVerdict::unchanged;
     if (stands_out || background.has_better || !h.count.is_working())
         return h.errors->relapsed && !h.errors->struggles ? CountVerdict::struggles : CountVerdict::unchanged;
     return h.errors->struggles && background.others_struggle ? CountVerdict::returns_and_rests

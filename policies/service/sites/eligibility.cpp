@@ -26,7 +26,7 @@ std::string check_text(const MemberState& m) {
 
 std::string member_text(const ServiceContext& c, const MemberState& m) {
     const std::string text = check_text(m);
-    if (m.health.keeps_failing() && m.health.count.value() > 0 &&
+    if (m.health.keeps_failing() && m.health.count.with_row() > 0 &&
         m.health.works.fails < m.spec.check->timing.fall)
         return text + " " + errors_text(m);
     if (m.health.verdict() == Readiness::unready && m.health.dispute().fails_somewhere())
