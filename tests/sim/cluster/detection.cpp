@@ -171,6 +171,16 @@ TEST_CASE("L2a: the reason has the count and the error, and `100%` keeps the sit
     }
 }
 
+TEST_CASE("L2a: the probe that reaches the limit removes a target, and no later pass does") {
+    Drill s{sites(2, {{"www", weighted}})};
+    s.runs(1min);
+    int probes = 0;
+    s.world().target(east_target).script = [&] { return ++probes % 3 == 0 ? saying::status(503) : Sight{}; };
+    for (int step = 0; step < 12000 && s.count(Change::member_down) == 0; ++step) s.runs(10ms);
+    CHECK(s.count(Change::member_down) == 1);
+    CHECK(probes == 6 * 3);
+}
+
 TEST_CASE("L2a: outages are no rate of failures") {
     Drill s{sites(2, {{"www", weighted}}, "defaults: {check: {fall: 10}}\n")};
     s.runs(1min);
