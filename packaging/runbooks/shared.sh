@@ -16,7 +16,17 @@ without_passwords() { # TEXT
         -e "s/(password *= *|pwd=)('([^'\\]|''|\\\\.)*'?|[^ ]+)/\\1***/gI" -e 's,(://[^:/@ ]+:)[^/ ]+@,\1***@,g' < <(printf '%s\n' "$1")
 }
 
-fail() { without_passwords "$*" >&2; exit 1; }
+# A slow power switch can act while `rejoin` runs. So a failure is a refusal if this command finds the machine gone, and Fairway runs the
+# hook again. Fairway ignores the lost commits of a refusal, so `rejoin` clears the command when it has some to report.
+fairway_refuses_if=''
+exit_failed() {
+    local is_gone=$fairway_refuses_if
+    fairway_refuses_if=''
+    [[ $is_gone ]] && "$is_gone" && exit 113
+    exit 1
+}
+
+fail() { without_passwords "$*" >&2; exit_failed; }
 # For promote: the target is still a standby. For fence and rejoin: nothing was changed.
 refuse() { without_passwords "$*" >&2; exit 113; }
 

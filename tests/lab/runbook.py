@@ -57,6 +57,15 @@ class Runbook:
             (self.home / f"stopping-{host}-{attempt}").touch()
         self.ssh_fails(host, f"ssh: connect to host {host} port 22: No route to host")
 
+    def lost_before(self, function: str, command: str = ":") -> str:
+        """Settings with which a machine becomes unreachable, and a command runs, when a hook calls this function there."""
+        ssh = self.home / "ssh-that-is-lost"
+        ssh.write_text(f'#!/bin/bash\nscript=$(cat)\nif grep -q "^{function} " <<<"$script"; then\n{command}\n'
+                       f'echo "ssh: connect to host $1 port 22: No route to host" >"{self.home}/error-$1"\nfi\n'
+                       f'exec "{self.home}/ssh" "$@" <<<"$script"\n')
+        ssh.chmod(0o755)
+        return f"remote=({ssh})\n"
+
     def was_cut_off(self) -> bool:
         """Since the last call."""
         file = self.home / "cut-off"

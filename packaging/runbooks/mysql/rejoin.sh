@@ -79,6 +79,9 @@ until at "$from" 12 ping; do
     sleep 2
 done
 
+is_gone() { ! at "$from" 8 ping && [[ $outcome != failed ]]; }
+fairway_refuses_if=is_gone
+
 status=0
 look "$from" || status=$?
 ((status == 0 || status == HUNG)) || fail "$said"
@@ -113,6 +116,7 @@ if has_all_of "$to" "$from"; then
     echo FAIRWAY_LOST_COMMITS=0
 else
     (($? == 3)) || fail "$said"
+    fairway_refuses_if=''
     lost=$(count_errant)
     echo "FAIRWAY_LOST_COMMITS=$lost"
     errant="$from has errant transactions that $to lacks ($said) and stays fenced"

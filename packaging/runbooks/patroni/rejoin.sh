@@ -37,6 +37,9 @@ await "$(at_most 60 30)" look "$from" || {
     refuse "Patroni of $from does not answer; nothing was changed"
 }
 
+is_gone() { ! look "$from" && [[ $verdict == absent || $verdict == hung ]]; }
+[[ $new_copy ]] || fairway_refuses_if=is_gone
+
 is_continued() {
     look "$from" && read_history "$from" && read_history "$to" && is_primary "$from" && continues "$to" "$from" "$(leader "$from")"
 }
@@ -45,7 +48,7 @@ if ! is_standby "$from" && [ -z "${FAIRWAY_SUPERSEDED:-}" ] && ! is_continued &&
     fail "$from is a primary cluster, and $to does not continue its history: fence it first"
 fi
 if ! is_standby "$from" || has_writable_member "$from" || paused "$from"; then
-    hook fence --no-cut-off || exit 1
+    hook fence --no-cut-off || exit_failed
     look "$from" || fail "$said"
 fi
 
@@ -102,6 +105,7 @@ elif ! points_at "$from" "$to" && ! streams "$from" "$to"; then
         saved=$said timeline=$(of_leader "$from" timeline)
         echo "$saved"
         if [[ $saved == *'needs a copy'* ]] || ! is "$from" use_pg_rewind || has_own_timeline "$from" "$to" "${timeline:-1}"; then
+            fairway_refuses_if=''
             replace_data 1 || stay_fenced $?
         else
             [[ $saved != *'may have lost writes'* ]] || copy_data || stay_fenced $?
@@ -110,6 +114,7 @@ elif ! points_at "$from" "$to" && ! streams "$from" "$to"; then
         [ -z "$said" ] || echo "$said"
         at_all "$from" 10 report_saved 1 || fail "$from stays fenced. $said"
         echo "$said"
+        [[ ! $said =~ FAIRWAY_LOST_COMMITS=[^0] ]] || fairway_refuses_if=''
     else
         echo FAIRWAY_LOST_COMMITS=0
     fi
@@ -134,6 +139,7 @@ next_check=$((SECONDS + 4))
 streams_or_cannot() {
     all_stream && return
     ((SECONDS >= next_check)) || return 1
+    [[ ! $fairway_refuses_if ]] || ! is_gone || refuse "Patroni of $from no longer responds"
     ! wal_is_gone || fail "$from needs WAL that $to has removed. For a new copy, run as $(id -un): $hooks_directory/rejoin.sh --new-copy $from $to"
     next_check=$((SECONDS + 4))
     return 1

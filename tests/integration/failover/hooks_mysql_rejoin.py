@@ -167,6 +167,23 @@ def _(w: World) -> None:
     w.settle("east", *(["north"] if ORACLE else ["north", "west"]))
 
 
+@story("the loss of the machine during rejoin is a refusal, unless there are lost commits to report", stop=True)
+def _(w: World) -> None:
+    w.sql("north", f"STOP {REPLICA}")
+    w.hooks.run("rejoin", "north", "east", 113, "unreachable", w.hooks.lost_before("become_replica"))
+    w.hooks.ssh_fails("north", None)
+    w.hooks.run("rejoin", "north", "east")
+    w.settle("east", "north")
+    if ORACLE:
+        return
+    more = rebuild_settings(w, "north", "east")
+    w.sql("north", "STOP SLAVE; INSERT INTO shop.orders VALUES (-776)")
+    w.hooks.run("rejoin", "north", "east", 1, "FAIRWAY_LOST_COMMITS=1", more + w.hooks.lost_before("replace_data"))
+    w.hooks.ssh_fails("north", None)
+    w.hooks.run("rejoin", "north", "east", says="was rebuilt", more=more)
+    w.settle("east", "north")
+
+
 @story("a replica that is rebuilt keeps its own options", stop=True)
 def _(w: World) -> None:
     if ORACLE:

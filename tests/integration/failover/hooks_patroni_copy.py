@@ -144,4 +144,15 @@ def _(w: World) -> None:
     w.discards_without_room()
 
 
+@story("the loss of the machine during rejoin is a refusal, and the next run reports the lost row")
+def _(w: World) -> None:
+    w.diverge("INSERT INTO orders VALUES (-3)")
+    w.run("rejoin", REFUSED, "unreachable", more=w.hooks.lost_before("make_writable", f"kill -STOP {w.old.process.pid}"))
+    w.old.kill()
+    w.hooks.ssh_fails(w.old.name, None)
+    w.old.start()
+    equal(w.lost_rows(w.run("rejoin", says="FAIRWAY_LOST_COMMITS=1 ")), {-3}, "the lost rows")
+    w.swap()
+
+
 tell(World)
