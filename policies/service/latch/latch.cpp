@@ -111,6 +111,20 @@ bool is_open(const ServiceState& s) {
     return undecided && active.group.verdict != Readiness::unready && !active.excluded && answered;
 }
 
+/// Only the failure count keeps the site out, and its latest probes pass. So its errors may have ended (L2a).
+bool is_between_errors(const ServiceContext& c, EndpointIndex e) {
+    bool passes = false, fails = false;
+    each_in_group(c, e, [&](const ServiceContext& its, EndpointIndex there) {
+        fails |= its.any_needed_member(there, [&](const MemberState& m) {
+            const bool has_passed = m.health.keeps_failing() && !m.health.count.has_just_failed() &&
+                                    m.health.passed();
+            passes |= has_passed;
+            return !has_passed && m.health.ready() == Readiness::unready;
+        });
+    });
+    return passes && !fails;
+}
+
 void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceContext& c, EndpointIndex best) {
     const EndpointState& active = s.endpoints[*s.latch.active];
     const EndpointState& other = s.endpoints[best];
@@ -141,6 +155,7 @@ void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceCon
                                                             !c.any_needed_member(*s.latch.active, is_failing))
         return d.notes.due.push_back(when);
     if (!active.excluded && blames_link(s, c, best, d.notes)) return;
+    if (!active.excluded && is_between_errors(c, *s.latch.active)) return;
     if (!active.excluded && !unjudged && awaits_recovery(c, *s.latch.active, best, d.notes)) return;
     if (fails && outage_of_active(c, *s.latch.active, active.since).kind != Outage::Kind::none)
         return; // its runbook goes first, and begins in its time (L15)
