@@ -342,7 +342,9 @@ void MemberHealth::review_errors(const Check& check, Instant now, Step& step) {
     else e.persistent = {};
     step.changed |= e.persistent.since() != before;
     e.relapsed &= verdict() == Readiness::unready && !(is_healthy && e.struggles);
-    e.struggles &= !is_healthy;
+    // The row of failures with which it reached the limit has become an outage, and has left the count.
+    const bool is_outage = works.fails >= check.timing.fall && works.since >= works.begin && !at_limit;
+    e.struggles &= !is_healthy && !is_outage;
     if (!e.struggles && !e.relapsed && !e.persistent.is_watching() && now >= e.rests_until) errors = {};
 }
 

@@ -181,6 +181,19 @@ TEST_CASE("L2a: the probe that reaches the limit removes a target, and no later 
     CHECK(probes == 6 * 3);
 }
 
+TEST_CASE("L2a: a target recovers from an outage as usual, also if it was close to the limit") {
+    Drill s{sites(2, {{"www", weighted}})};
+    s.runs(1min);
+    s.world().target(east_target).script = [n = 0]() mutable {
+        ++n;
+        if (n <= 15) return n % 3 == 1 ? saying::status(503) : Sight{};
+        return n <= 22 ? saying::refused() : Sight{};
+    };
+    s.runs(55s);
+    REQUIRE(s.answers("www") == "west");
+    CHECK(mentions(s.report().services[0].endpoints[0].reason, "recovering"));
+}
+
 TEST_CASE("L2a: outages are no rate of failures") {
     Drill s{sites(2, {{"www", weighted}}, "defaults: {check: {fall: 10}}\n")};
     s.runs(1min);
