@@ -22,11 +22,21 @@ std::string failback_outcome(const Incident& i) {
     return counted(i.services.size(), "service") + how;
 }
 
+/// It serves from healthy sites, so only some of its requests can fail.
+bool has_only_errors(const ServiceReport& s) {
+    const auto is_failing = [](const EndpointReport& e) { return e.fails_clients || (e.in_plan && !e.fit); };
+    return s.impact == Impact::failing && s.state == ServiceStatus::serving && !s.has_database &&
+           std::ranges::any_of(s.endpoints, &EndpointReport::in_plan) &&
+           std::ranges::none_of(s.endpoints, is_failing);
+}
+
 std::string fate_of_services(const Incident& i, AffectedServices affected) {
     std::size_t moved = 0, elsewhere = 0, only_here = 0, waiting = 0, down = 0, unknown = 0, kept = 0;
+    std::size_t with_errors = 0;
     for (const ServiceReport* s : affected) {
         const auto e = std::ranges::find(s->endpoints, i.datacenter, &EndpointReport::datacenter);
         if (waits_for_approval(*s)) ++waiting;
+        else if (has_only_errors(*s)) ++with_errors;
         else if (s->impact != Impact::served) ++(s->impact == Impact::unknown ? unknown : down);
         else if (e == s->endpoints.end() || e->fit) continue;
         else if (e->in_plan) ++kept;
@@ -40,6 +50,7 @@ std::string fate_of_services(const Incident& i, AffectedServices affected) {
         text += n == 1 ? one : many;
     };
     add(down, " is down", " are down");
+    add(with_errors, " has errors", " have errors");
     add(unknown, " has an unknown state", " have an unknown state");
     add(waiting, " needs approval", " need approval");
     add(kept, " is still served from there", " are still served from there");

@@ -231,6 +231,7 @@ TEST_CASE("L2a: errors in all sites page once as critical, until five minutes af
         CHECK(s.answers("ns1", "www") == "east+west");
         CHECK(mentions(s.pager.take(), "critical"));
         CHECK(mentions(s.pager.log(), "failing"));
+        CHECK(s.report("ns1").incidents.at(0).outcome == "1 service has errors.");
         CHECK(s.count("ns1", Change::all_down, began + 2min) == 0);
         for (const std::string& target : {east_target, west_target})
             s.world().target(target).script = nullptr;
