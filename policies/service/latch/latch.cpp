@@ -116,8 +116,8 @@ bool is_between_errors(const ServiceContext& c, EndpointIndex e) {
     bool passes = false, fails = false;
     each_in_group(c, e, [&](const ServiceContext& its, EndpointIndex there) {
         fails |= its.any_needed_member(there, [&](const MemberState& m) {
-            const bool has_passed = m.health.keeps_failing() && !m.health.count.has_just_failed() &&
-                                    m.health.passed();
+            const bool has_passed =
+                m.health.keeps_failing() && !m.health.count.has_just_failed() && m.health.passed();
             passes |= has_passed;
             return !has_passed && m.health.ready() == Readiness::unready;
         });
