@@ -82,7 +82,8 @@ TEST_CASE("teams: every key of the schema is denied, unless it is listed") {
             ++denied;
         } else {
             CHECK((key.type != Type::path && key.type != Type::url && key.type != Type::socket));
-            for (const TeamProblem& problem : w.bind(body_with_key(key))->problems)
+            const auto bound = w.bind(body_with_key(key));
+            for (const TeamProblem& problem : bound->problems)
                 CHECK_FALSE(problem.message.starts_with("a team may not set"));
         }
     }
