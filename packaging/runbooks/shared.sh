@@ -16,13 +16,13 @@ without_passwords() { # TEXT
         -e "s/(password *= *|pwd=)('([^'\\]|''|\\\\.)*'?|[^ ]+)/\\1***/gI" -e 's,(://[^:/@ ]+:)[^/ ]+@,\1***@,g' < <(printf '%s\n' "$1")
 }
 
-# A slow power switch can act while `rejoin` runs. So a failure is a refusal if this command finds the machine gone, and Fairway runs the
-# hook again. Fairway ignores the lost commits of a refusal, so `rejoin` clears the command when it has some to report.
+# A link can fail, or a slow power switch act, while `rejoin` runs. So a failure is a refusal if this command finds that a site is or was
+# unreachable. Fairway ignores the lost commits of a refusal, so `rejoin` clears the command when it has some to report.
 fairway_refuses_if=''
 exit_failed() {
-    local is_gone=$fairway_refuses_if
+    local has_lost_site=$fairway_refuses_if
     fairway_refuses_if=''
-    [[ $is_gone ]] && "$is_gone" && exit 113
+    [[ $has_lost_site ]] && "$has_lost_site" && exit 113
     exit 1
 }
 

@@ -79,8 +79,10 @@ until at "$from" 12 ping; do
     sleep 2
 done
 
-is_gone() { ! at "$from" 8 ping && [[ $outcome != failed ]]; }
-fairway_refuses_if=is_gone
+has_lost_site() {
+    [[ $outcome == unreachable || $outcome == closed ]] || { ! { at "$from" 8 ping && at "$to" 8 ping; } && [[ $outcome != failed ]]; }
+}
+fairway_refuses_if=has_lost_site
 
 status=0
 look "$from" || status=$?

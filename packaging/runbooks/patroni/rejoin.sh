@@ -37,8 +37,9 @@ await "$(at_most 60 30)" look "$from" || {
     refuse "Patroni of $from does not answer; nothing was changed"
 }
 
-is_gone() { ! look "$from" && [[ $verdict == absent || $verdict == hung ]]; }
-[[ $new_copy ]] || fairway_refuses_if=is_gone
+is_unanswered() { [[ $verdict == absent || $verdict == hung ]]; }
+has_lost_site() { is_unanswered || { ! { look "$from" && look "$to"; } && is_unanswered; }; }
+[[ $new_copy ]] || fairway_refuses_if=has_lost_site
 
 is_continued() {
     look "$from" && read_history "$from" && read_history "$to" && is_primary "$from" && continues "$to" "$from" "$(leader "$from")"
@@ -60,6 +61,7 @@ source=("${stream_host[$to]}" "$stream_port")
 
 give_up() { # STATUS of at_all, MESSAGE
     (($1 != 113)) || refuse "$2"
+    [[ $1 != "$SILENT" || ! $fairway_refuses_if ]] || refuse "$2"
     fail "$2"
 }
 
@@ -69,8 +71,9 @@ fi
 
 # All members stop before any starts again, so that none follows a member with the old data.
 replace_data() { # [HAS_DIVERGED]
-    at_all "$from" 86400 fetch_copy "${source[@]}" "$fairway_discards" && at_all "$from" 30 disable &&
-        at_all "$from" 3600 swap_copy "$fairway_discards" "${1:-}"
+    at_all "$from" 86400 fetch_copy "${source[@]}" "$fairway_discards" || return
+    fairway_refuses_if=''
+    at_all "$from" 30 disable && at_all "$from" 3600 swap_copy "$fairway_discards" "${1:-}"
 }
 
 # Whatever becomes of the copies, the members start again. The reserve is for that.
@@ -105,7 +108,6 @@ elif ! points_at "$from" "$to" && ! streams "$from" "$to"; then
         saved=$said timeline=$(of_leader "$from" timeline)
         echo "$saved"
         if [[ $saved == *'needs a copy'* ]] || ! is "$from" use_pg_rewind || has_own_timeline "$from" "$to" "${timeline:-1}"; then
-            fairway_refuses_if=''
             replace_data 1 || stay_fenced $?
         else
             [[ $saved != *'may have lost writes'* ]] || copy_data || stay_fenced $?
@@ -139,7 +141,7 @@ next_check=$((SECONDS + 4))
 streams_or_cannot() {
     all_stream && return
     ((SECONDS >= next_check)) || return 1
-    [[ ! $fairway_refuses_if ]] || ! is_gone || refuse "Patroni of $from no longer responds"
+    [[ ! $fairway_refuses_if ]] || ! is_unanswered || refuse "$said"
     ! wal_is_gone || fail "$from needs WAL that $to has removed. For a new copy, run as $(id -un): $hooks_directory/rejoin.sh --new-copy $from $to"
     next_check=$((SECONDS + 4))
     return 1

@@ -167,11 +167,13 @@ def _(w: World) -> None:
     w.settle("east", *(["north"] if ORACLE else ["north", "west"]))
 
 
-@story("the loss of the machine during rejoin is a refusal, unless there are lost commits to report", stop=True)
+@story("the loss of either site during rejoin is a refusal, unless there are lost commits to report", stop=True)
 def _(w: World) -> None:
     w.sql("north", f"STOP {REPLICA}")
     w.hooks.run("rejoin", "north", "east", 113, "unreachable", w.hooks.lost_before("become_replica"))
     w.hooks.ssh_fails("north", None)
+    w.hooks.run("rejoin", "north", "east", 113, "east: the machine is unreachable", w.hooks.lost_before("await_history"))
+    w.hooks.ssh_fails("east", None)
     w.hooks.run("rejoin", "north", "east")
     w.settle("east", "north")
     if ORACLE:

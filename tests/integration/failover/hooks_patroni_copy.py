@@ -144,9 +144,11 @@ def _(w: World) -> None:
     w.discards_without_room()
 
 
-@story("the loss of the machine during rejoin is a refusal, and the next run reports the lost row")
+@story("the loss of either site during rejoin is a refusal, and the next run reports the lost row")
 def _(w: World) -> None:
     w.diverge("INSERT INTO orders VALUES (-3)")
+    brief_loss = f'curl() {{ [[ $* != *{w.new.api_address}/history* ]] || return 7; command curl "$@"; }}'
+    w.run("rejoin", REFUSED, "/history", more=brief_loss)
     w.run("rejoin", REFUSED, "unreachable", more=w.hooks.lost_before("make_writable", f"kill -STOP {w.old.process.pid}"))
     w.old.kill()
     w.hooks.ssh_fails(w.old.name, None)
