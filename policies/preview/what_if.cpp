@@ -84,10 +84,13 @@ bool identifies_database(const MemberReport& m, const ServiceReport& s) {
     return m.datacenter == s.running->from && target != s.endpoints.end() && target->cold;
 }
 
+/// The site of the promoted database, for each service that follows the promotion by another service.
+using Followers = std::map<std::size_t, std::string>;
+
 /// No hook runs in a preview, so a service without hooks of its own never sees the promotion that another
 /// service of its database starts. In reality it follows the new primary. `members` are as before the loss.
 void follow_promotions(std::vector<WhatIf::ServiceLine>& lines, std::span<const MemberReport> members,
-                       const Report& after) {
+                       const Report& after, Followers& followers) {
     std::map<std::string_view, std::size_t> index;
     for (std::size_t s = 0; s < lines.size(); ++s) index.emplace(lines[s].name, s);
     // One target is several members if its check sends the name of each service.
@@ -114,21 +117,27 @@ void follow_promotions(std::vector<WhatIf::ServiceLine>& lines, std::span<const 
             line.fate = serves ? WhatIf::Fate::runbook : WhatIf::Fate::nowhere;
             line.after = can_answer(*target) ? WhatIf::Shares{{w.to, 1.0}} : WhatIf::Shares{};
             line.why = "It follows the database that the hooks of " + *promoter + " promote.";
+            followers[index.at(name)] = w.to;
         }
     }
 }
 
-/// Likewise, the other services of a group move when the hooks of its leader have run.
-void follow_groups(std::vector<WhatIf::ServiceLine>& lines, const Model& model, const Report& after) {
+/// Likewise, the other services of a group move when the database of its leader has been promoted, even if
+/// the leader cannot serve there.
+void follow_groups(std::vector<WhatIf::ServiceLine>& lines, const Model& model, const Report& after,
+                   const Followers& followers) {
     for (const Group& group : model.groups) {
         const WhatIf::ServiceLine& leader = lines[group.services.front()];
-        if (leader.fate != WhatIf::Fate::runbook) continue;
+        const auto follower = followers.find(group.services.front());
+        if (leader.fate != WhatIf::Fate::runbook && follower == followers.end()) continue;
+        const WhatIf::Shares to =
+            follower == followers.end() ? leader.after : WhatIf::Shares{{follower->second, 1.0}};
         for (const ServiceIndex s : std::span(group.services).subspan(1)) {
             const bool served = std::ranges::any_of(after.services[s].endpoints, [&](auto& e) {
-                return share_in(leader.after, e.datacenter) > 0 && can_answer(e);
+                return share_in(to, e.datacenter) > 0 && can_answer(e);
             });
-            lines[s].fate = served ? leader.fate : WhatIf::Fate::nowhere;
-            lines[s].after = served ? leader.after : WhatIf::Shares{};
+            lines[s].fate = served ? WhatIf::Fate::runbook : WhatIf::Fate::nowhere;
+            lines[s].after = served ? to : WhatIf::Shares{};
             lines[s].why = "It moves together with " + leader.name + ".";
         }
     }
@@ -347,10 +356,11 @@ WhatIf what_if(const Engine& engine, const WhatIfQuestion& question, Now now) {
             tell_fate(out.services[s], after.report.services[s], lost);
             apply_readiness(out.services[s], after.report.services[s], question, lost);
         }
-        follow_promotions(out.services, before.report.members, after.report);
-        if (engine.in_drill())
-            follow_promotions(out.services, after.report.members, after.report); // It has hidden a standby.
-        follow_groups(out.services, engine.model(), after.report);
+        Followers followers;
+        follow_promotions(out.services, before.report.members, after.report, followers);
+        if (engine.in_drill()) // It has hidden a standby.
+            follow_promotions(out.services, after.report.members, after.report, followers);
+        follow_groups(out.services, engine.model(), after.report, followers);
         for (ServiceIndex s = 0; s < out.services.size(); ++s)
             apply_sample(out.services[s], s, before, after, question.clients);
         warn_of_majorities(out, after, lost);
