@@ -73,12 +73,15 @@ std::vector<std::string> other_shares(const ServiceState& s, const ServiceContex
                             " of the share of " + c.datacenter(e) + " in " + c.service.title() +
                             " to the others.");
     }
+    const std::string division = topological(c.service.policy)
+                                     ? division_text(c, of_family)
+                                     : shares_text(c, of_family, shares_among(c, drained));
     if (!lines.empty() && !topological(c.service.policy))
-        lines.push_back("A partial drain applies to " + c.service.title() + ", so it gets these weights: " +
-                        shares_text(c, of_family, shares_among(c, drained)) + ".");
+        lines.push_back("A partial drain applies to " + c.service.title() +
+                        ", so it gets these weights: " + division + ".");
     else if (of_family != weights)
         lines.push_back("Not all datacenters have addresses for " + c.service.title() +
-                        ", so it gets these weights: " + division_text(c, of_family) + ".");
+                        ", so it gets these weights: " + division + ".");
     if (!c.service.load || topological(c.service.policy)) return lines;
     for (EndpointIndex e = 0; e < s.shedding.limits.size(); ++e) drained[e].limit = s.shedding.limits[e];
     const std::string limited = shares_text(c, of_family, shares_among(c, drained));
