@@ -56,7 +56,10 @@ Report Controller::State::make_report(Report earlier) {
     r.node = engine.model().node.name;
     r.status_url = status_page_url(engine.model());
     r.configured = configured;
-    for (ServiceIndex s = 0; s < r.services.size(); ++s) r.services[s].awaited = publisher.awaits_first(s);
+    for (ServiceIndex s = 0; s < r.services.size(); ++s) {
+        r.services[s].awaited = publisher.awaits_first(s);
+        r.services[s].answer_pending = publisher.held(s);
+    }
     if (r.drill && drill_published) r.drill->published = *drill_published - r.drill->begun;
     review_alarms(r.alarms);
     incidents.tracker().backdate(r);

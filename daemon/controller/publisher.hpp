@@ -41,12 +41,12 @@ class Publisher {
 
     std::uint64_t generation() const { return generation_; }
     bool has_new_names() const { return new_names_; } ///< a reload is not published yet
+    bool held(ServiceIndex s) const;                  ///< Its newest plan waits here.
     /// Its first plan waits here: nothing was published of it yet.
     bool awaits_first(ServiceIndex s) const { return !out_.contains(s) && held(s); }
 
   private:
     bool send(const std::set<ServiceIndex>& plans, const policies::Engine& engine);
-    bool held(ServiceIndex s) const;
     bool waits(Ticket ticket) const { return !waiting_.empty() && waiting_.front().ticket <= ticket; }
 
     struct Waiting {

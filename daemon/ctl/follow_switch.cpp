@@ -95,7 +95,7 @@ int follow_switch(Context& c, const std::string& service, const std::string& to)
         const auto now = find_service(report, service);
         const auto running = now.at("switch");
         if (own.empty() && !running.is_null()) own = identity(running);
-        if (missed++ < looks_behind(report, now, own)) {
+        if (now.flag("answer_pending") || missed++ < looks_behind(report, now, own)) {
             std::this_thread::sleep_for(pause);
             continue;
         }

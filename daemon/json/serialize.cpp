@@ -203,6 +203,7 @@ void write(JsonWriter& out, const ServiceReport& s, Now now) {
         .field("untested_commits", s.untested_commits)
         .field("switch_node", s.running_on)
         .field("last_switch", last_switch(s.last_switch))
+        .field("answer_pending", s.answer_pending)
         .field("preflights", preflights(s.preflights, now))
         .field("followed", claim(s.followed))
         .field("survives", s.survives)

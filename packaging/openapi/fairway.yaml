@@ -803,6 +803,7 @@ components:
             done: {type: boolean}
             reason: {type: string}
             promote_error: {type: string, description: the failure of the last hook that promotes; empty if it succeeded or refused}
+        answer_pending: {type: boolean, description: "the DNS still has the previous answer, because the new one waits for a write to disk (at most 3 s)"}
         preflights:
           type: array
           description: the latest run of the preflight hook for each other datacenter

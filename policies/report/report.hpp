@@ -208,6 +208,7 @@ struct ServiceReport {
     bool off_for_switch = false; ///< `running` is that reason
     bool delays_readiness = true; ///< while it is undecided or awaited
     bool awaited = false; ///< decided for the first time, and the answer is not out yet: its write is awaited
+    bool answer_pending = false; ///< The newest decision is not served yet, because it waits for the store.
     std::vector<std::string> tags{};
     std::string team{};             ///< that owns its name; empty: none does
     bool has_database = false;      ///< it has a `stateful` check

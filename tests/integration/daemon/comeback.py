@@ -169,6 +169,19 @@ def _(world):
         fairway.ctl("drain", "--service", WWW, "--datacenter", "east", "--reason", "after")
 
 
+@story("on a slow disk, failover returns only when the new answer is served")
+def _(world):
+    syncs = "fsync,fdatasync"
+    # fairwayctl polls every 300 ms, which is after the end of the hook and before that of the following write.
+    fairway = world.daemon("slow", CONFIG.replace("/bin/true", "/bin/sleep, '0.2'")).start()
+    fairway.stop()
+    fairway.start(by=["strace", "-Dfqq", "-o/dev/null", f"--trace={syncs}", f"--inject={syncs}:delay_enter=200ms"])
+    for site, address in (("west", "192.0.2.2"), ("east", "192.0.2.1")) * 2:
+        fairway.ctl("failover", WWW, "--to", site)
+        equal(fairway.addresses(WWW), [address], f"www after the failover to {site}")
+    fairway.kill()  # LeakSanitizer cannot check a traced process.
+
+
 @story("what a newer version wrote costs what is not known, and nothing else; an upgrade finds it again", stop=True)
 def _(world):
     fairway = world.daemon("back").start()

@@ -96,6 +96,12 @@ TEST_CASE("in a cluster, a finished switch is awaited until this node follows it
     CHECK(f.out == "shop.test is served from west\n");
 }
 
+TEST_CASE("a finished switch is awaited until its answer is served") {
+    const Followed f({report("west", R"(null, "answer_pending": true)"), report("east")}, "west");
+    CHECK(f.exit == refused); // The second report decides.
+    CHECK(f.out == "shop.test is served from east\n");
+}
+
 TEST_CASE("a failback goes where its switch says; one that became void is no success") {
     const std::vector<std::string> away{report("west", step("failback", "east"))};
     CHECK(Followed({away[0], report("east")}, "").exit == ok);
