@@ -10,7 +10,6 @@ namespace fairway {
 namespace {
 
 template<class... F> struct Overloaded : F... { using F::operator()...; };
-template<class... F> Overloaded(F...) -> Overloaded<F...>; // clang 16 does not deduce aggregates by itself
 
 template<class T, class... Kinds>
 concept OneOf = (std::is_same_v<T, Kinds> || ...);

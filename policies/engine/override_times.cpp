@@ -43,7 +43,7 @@ void Overrides::restore(const std::vector<Override>& stored, std::optional<std::
                         Now now) {
     overrides_ = stored;
     std::ranges::copy_if(overrides_, std::back_inserter(ended_), &Override::ended);
-    std::erase_if(overrides_, &Override::ended);
+    std::erase_if(overrides_, [](const Override& o) { return o.ended; });
     for (Override& o : overrides_) keep_open(o, now);
     if (absence) await_clock(*absence, now);
 }

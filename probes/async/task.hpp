@@ -4,9 +4,6 @@
 // leaves nothing behind. Whoever cancels stands outside: a task must not destroy itself. Belongs to its
 // loop's thread. What can fail in normal operation is the task's value; an exception passes to whoever
 // awaits.
-//
-// g++ 12.2: co_await into a named variable first. Braced temporaries and capturing lambdas in the same
-// expression as co_await are destroyed twice.
 #pragma once
 
 #include <coroutine>

@@ -14,7 +14,7 @@ DEBUG = ["-Doptimization=0", "-Ddebug=false", "-Dwerror=true", "-Db_staticpic=fa
 QUICK_GCC = "-ffold-simple-inlines --param=ggc-min-heapsize=524288"
 # -g1 gives stack traces their lines. The checks null and alignment cost a third of the time, and a null pointer crashes without them, too.
 SANITIZED = "-g1 -fno-sanitize=null,alignment"
-CLANG = ("clang++-16", ("clang-16", "libclang-rt-16-dev"))
+CLANG = ("clang++-22", ("clang-22", "libclang-rt-22-dev"))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -31,7 +31,7 @@ BUILDS = {
     "package": Build(packages=("tzdata",), targets=("tests/bench/load",)),  # packaging/build-deb does
     # clang needs two thirds of the time of g++ for this build.
     "asan": Build([*DEBUG, "-Db_sanitize=address,undefined", f"-Dcpp_args={SANITIZED}"], *CLANG),
-    # Finds objects that g++ 12 destroys twice in a coroutine.
+    # Checks the coroutines as the compiler of the package translates them.
     "asan-gcc": Build([*DEBUG, "-Db_sanitize=address,undefined", f"-Dcpp_args={QUICK_GCC} {SANITIZED}"]),
     "tsan": Build([*DEBUG, "-Db_sanitize=thread", f"-Dcpp_args={QUICK_GCC} -g1"]),
     "fuzz": Build([*DEBUG, "-Doptimization=1", "-Db_sanitize=address,undefined", f"-Dcpp_args={SANITIZED}"], *CLANG),

@@ -19,8 +19,8 @@ const std::string only_database = "policy: {type: active_passive, follow: primar
 TEST_CASE("L15: a service that waits for approval does not hold back another that fails over by itself") {
     for (const bool approval_first : {true, false}) {
         CAPTURE(approval_first);
-        Drill s{approval_first ? on_one_database(2, {{"cart", by_approval}, {"shop", automatic}})
-                               : on_one_database(2, {{"cart", automatic}, {"shop", by_approval}})};
+        Drill s{on_one_database(2, {{"cart", approval_first ? by_approval : automatic},
+                                    {"shop", approval_first ? automatic : by_approval}})};
         s.runs(1min);
         s.kill("east");
         s.runs(2min);

@@ -31,7 +31,7 @@ struct Subject {
 
 /// The configured services that this running server has published.
 std::vector<Subject> subjects_of(Stage& stage, Server& server);
-const policies::ServiceReport& report_of(const policies::Report& report, const std::string& title);
+const policies::ServiceReport& report_of(const policies::Report& report, std::string_view title);
 bool has_fixed_outage_mode(const Subject& s); ///< Its `on_all_down` ignores the ranking.
 bool abstains(const Subject& s);              ///< as a node of a pair
 

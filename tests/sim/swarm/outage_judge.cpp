@@ -72,9 +72,9 @@ std::vector<Subject> subjects_of(Stage& stage, Server& server) {
     return all;
 }
 
-const policies::ServiceReport& report_of(const policies::Report& report, const std::string& title) {
+const policies::ServiceReport& report_of(const policies::Report& report, std::string_view title) {
     const auto found = std::ranges::find(report.services, title, &policies::ServiceReport::name);
-    if (found == report.services.end()) throw std::out_of_range("no report of " + title);
+    if (found == report.services.end()) throw std::out_of_range("no report of " + std::string(title));
     return *found;
 }
 

@@ -49,7 +49,7 @@ TEST_CASE("a datacenter keeps its counter through reloads, also at another posit
 TEST_CASE("an answer with two datacenters is split between them, and a reload loses none") {
     namespace make = policies::test;
     Model model = make::world(2);
-    const Service& service = make::serve(model, "www", Weighted{});
+    Service& service = make::serve(model, "www", Weighted{});
     fairway::daemon::AnswerCounts counts;
     counts.adopt(model, {});
     AnswerPlan plan{.choices = {{0, {service.endpoints[0].addresses[0], service.endpoints[1].addresses[0]}}}};

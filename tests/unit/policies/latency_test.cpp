@@ -203,7 +203,7 @@ TEST_CASE("the cache of plans changes no plan") {
 TEST_CASE("L29: the digest of a plan depends on where addresses are sent, and not on their classes") {
     const auto digest = [](const std::vector<std::pair<const char*, double>>& to_first) {
         Model m = world(2);
-        const Service& s = serve(m, "www", Latency{});
+        Service& s = serve(m, "www", Latency{});
         Clients& clients = m.clients.edit();
         for (const auto& [network, ms] : to_first) {
             clients.networks.push_back(

@@ -376,7 +376,7 @@ TEST_CASE("L20: a client of a latency service has the same site after an outage 
 TEST_CASE("L19: a frozen plan with a city database has a small record, and the same answers after a restart") {
     Model m = world(3);
     for (int k = 0; k < 1000; ++k) m.clients.edit().classes.push_back({.rtt_ms = {k % 7 + 0.5, k % 5 + 0.2, 0.1}});
-    const Service& service = serve(m, "www", Latency{});
+    Service& service = serve(m, "www", Latency{});
     std::vector<Candidate> list;
     for (EndpointIndex e = 0; e < 3; ++e) list.push_back({e, e < 2, e < 2, service.endpoints[e].addresses});
     ServiceState before = fresh_state(0, m, dawn), after = before;

@@ -123,7 +123,9 @@ TEST_CASE("http: redirects are followed at this target only, and only where that
         ++asked;
         if (request.starts_with("GET /new "))
             return p.write("HTTP/1.1 204 No Content\r\n\r\n"), void(p.ended());
-        const std::string where = (std::scoped_lock(mutex), to);
+        std::unique_lock hold(mutex);
+        const std::string where = to;
+        hold.unlock();
         p.write("HTTP/1.1 301 Moved\r\nLocation: " + where + "\r\nContent-Length: 0\r\n\r\n");
         p.ended();
     });
