@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The stage of the quick start with --cluster: ns1 in east, ns2 in west, a witness in a third place, an etcd, and three web sites.
 
 packaging/quickstart calls it. Everything lives in one temporary directory that is gone afterwards, like every process.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The stage of the quick start: two throw-away datacenters on loopback and fairwayd on examples/quickstart.yaml.
 
 packaging/quickstart calls it. Everything lives in one temporary directory that is gone afterwards, like every process.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The include rules of the tree: who may look at whom, and which library has its header where.
 
 The two tables are the rule; ARCHITECTURE.md draws the picture. A breach is printed as file:line with the rule it breaks.

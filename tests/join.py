@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Prints one C++ source that includes the given test sources, each in a namespace of its own.
 
 Test sources share nothing but headers, and many use the same local names, which Meson's unity build cannot combine. Compiled as one,

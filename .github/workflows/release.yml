@@ -43,9 +43,14 @@ jobs:
           test "$GITHUB_REF_NAME" = "v$version"
           grep -Fx "version: $version" packaging/helm/fairway/Chart.yaml
           grep -Fx "appVersion: \"$version\"" packaging/helm/fairway/Chart.yaml
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+          generate-run-shell: false
       - name: Build the package
         run: |
           packaging/install-packages build package
+          packaging/install-toolchain
           mkdir dist
           packaging/build-deb dist
       - uses: actions/upload-artifact@v7

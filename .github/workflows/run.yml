@@ -37,12 +37,14 @@ jobs:
         with:
           fetch-depth: 0  # lint and the upgrade tests read earlier commits
           persist-credentials: false
-      # For the programs that Debian does not have.
+      # For the toolchain, and the other programs that Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
           generate-run-shell: false
-      # The sanitizers of clang 16 and g++ 12 crash with 32 bits of address randomization.
+      - name: Install the toolchain
+        run: packaging/install-toolchain
+      # Sanitizers can crash with 32 bits of address randomization.
       - name: Limit address randomization
         run: echo 28 > /proc/sys/vm/mmap_rnd_bits
       - name: Run the tests

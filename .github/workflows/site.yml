@@ -19,8 +19,15 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+          generate-run-shell: false
       - name: Build the site
-        run: packaging/build-site build-site
+        run: |
+          packaging/install-packages -- ca-certificates
+          packaging/install-toolchain
+          packaging/build-site build-site
       - uses: actions/upload-pages-artifact@v5
         with:
           path: build-site

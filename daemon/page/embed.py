@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Writes a C++ source that holds files as texts: embed.py NAME=FILE... > assets.cpp"""
 
 import pathlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Regenerates the reference pages in docs/ from the source and from the programs of a build."""
 
 import argparse

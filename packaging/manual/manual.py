@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Prints a file that the build installs, generated from the configuration keys and the help of fairwayctl:
 
     manual.py FAIRWAYCTL VERSION schema                               the JSON Schema for editors

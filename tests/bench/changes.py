@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What changes cost those who ask: reloads, drains, failed sites and upgrades, one after the other under a steady load of DNS questions,
 beside the same load for as long without them. Prints tables for docs/internals/measurements.md.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The DNS front beside a bare responder, and what start, reload and verdicts take, as one table.
 
     tests/bench/front.py [--build DIR] [--runs 5] [--seconds 1] [--only REGEX]

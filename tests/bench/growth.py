@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """How CPU time and memory grow from some services to ten times as many, in each shape of an installation.
 
     tests/bench/growth.py [--build DIR] [--services 200] [--only REGEX]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What looking costs, and how soon a failure is seen, beside gdnsd, HAProxy and PowerDNS on the same targets.
 
     tests/bench/health.py [--build DIR] [--phases 5] [--no-cpu] [--no-times]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """For how many seconds clients fail in ordinary incidents, with Fairway, gdnsd and PowerDNS (Lua records).
 
     tests/bench/incidents.py [--build DIR] [--only REGEX]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What one changed annotation costs among 2,000 joined services.
 
     tests/bench/joins.py [--build DIR] [--services 2000] [--changes 20] [--pairs 5]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What following a large Kubernetes cluster costs: 5,000 services, of which 100 change each second.
 
     tests/bench/kubernetes.py [--build DIR] [--services 5000] [--changes 100] [--seconds 30]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """How close latency routing comes to the best datacenter, and how fast it fails over. Prints the tables of docs/performance.md.
 
     tests/bench/latency.py [--build DIR] [--seed 1] CSV

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The CPU time of an answer and of a probe, as a multiple of that of another build.
 
     tests/bench/paired.py --build DIR --against DIR [--pairs 21]

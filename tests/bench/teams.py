@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a team's write costs three name servers with etcd, among 2,000 services of the files.
 
     tests/bench/teams.py [--build DIR] [--services 2000] [--writes 10]

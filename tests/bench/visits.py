@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Prints the time and peak memory of `fairwayctl latency-map` for a synthetic log, and the memory of a daemon with a large map. Use a
 release build.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Gives the judge of the deployment active-active a correct record, and one that breaks each rule."""
 
 import pathlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the roles of packaging/ansible with Ansible, ssh and dpkg, on the machines of the reference deployments. It needs root."""
 
 import argparse

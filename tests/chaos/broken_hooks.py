@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Proves that the chaos test demands success: each broken hook fails a schedule that the shipped hooks pass (`run --fixed short`). It needs root.
 
 The broken hooks are wrappers around the shipped ones for PostgreSQL. Another wrapper keeps fairwayd from failing over. $FAIRWAY_BUILD has the programs.

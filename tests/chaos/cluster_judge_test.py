@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The judge's rules for a cluster on hand-made histories: for each rule, what violates it and what does not."""
 
 import dataclasses

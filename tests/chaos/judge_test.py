@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The judge of the chaos test on hand-made histories: for each guarantee, what violates it and what does not."""
 
 import itertools

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Links two name servers of the previous release and upgrades the pair as docs/upgrading.md says, and goes back, under load. It needs root.
 
 The primary is lost while only one node has `cluster.pair`. The judge checks the whole history, except for what only a pair promises while

@@ -17,6 +17,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 CACHE = ROOT / ".cache" / "releases"
 PROGRAMS = ("daemon/fairwayd", "daemon/ctl/fairwayctl")
 PREVIOUS = "d11a66d"  # version 0.6.0
+PREVIOUS_COMPILER = "/usr/bin/g++"  # It was released with that of Debian 12.
 
 
 @dataclass
@@ -43,7 +44,7 @@ def _build(built: pathlib.Path | None, targets: tuple[str, ...]) -> Release:
 
         def run(*command: str | pathlib.Path) -> None:
             # Without the ceiling, packaging/version would give the old programs the commit of this checkout.
-            subprocess.run(command, check=True, env=os.environ | {"GIT_CEILING_DIRECTORIES": str(CACHE.resolve())})
+            subprocess.run(command, check=True, env=os.environ | {"GIT_CEILING_DIRECTORIES": str(CACHE.resolve()), "CXX": PREVIOUS_COMPILER})
 
         def make_once(directory: pathlib.Path, *command: str | pathlib.Path) -> None:
             if not directory.with_suffix(".done").exists():

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Installs a deployment with automatic failover, and lets the primary's site lose its power and return without an operator. It needs root.
 
 The old primary must become a standby, and the manual's steps must read every acknowledged row that the new primary lacks. If the links

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Upgrades a cluster or a pair from the previous release, one node at a time and under load, with a failover and a switchover in the mixed state. It needs root.
 
 Each node has the hooks of its own release. A drain and a freeze are given at the start, and must hold to the end.

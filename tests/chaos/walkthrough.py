@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Installs the deployment `postgresql`, runs the manual's incident on it, and compares the output with the manual. It needs root.
 
 A code block after the line `<!-- recorded: NAME -->` is the output of that name in deployment/walkthrough.py.

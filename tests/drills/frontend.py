@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The stateless application of a drill: it writes numbered records to its site's store and reads them back.
 
     frontend.py ADDRESS PORT STORE      STORE is etcd:ADDRESS:PORT, postgres:CONNINFO or mariadb:ADDRESS:PORT

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Delays what goes through it: this kernel has no netem.   relay.py ADDRESS PORT TO-PORT FILE
 
 Every piece of a connection is passed on so many seconds after it came as FILE says, in both directions, in order.

@@ -1,7 +1,7 @@
 """An API server that fails on demand, for what a real one cannot be made to do: a history that is too old, half a line, garbage.
 
 It lists in pages, watches and gets services and ingresses. tests/integration/kubernetes/kubernetes_faults.py shows Debian's kubectl and
-python3-kubernetes that it is one before Fairway sees it.
+the Python client that it is one before Fairway sees it.
 """
 
 from __future__ import annotations

@@ -29,7 +29,7 @@ def issue(pki: pathlib.Path, name: str, *extensions: str, subject: str = "", by:
 
 
 def authority(pki: pathlib.Path, name: str = "ca") -> None:
-    issue(pki, name, by=None)
+    issue(pki, name, "keyUsage=critical,keyCertSign,cRLSign", by=None)
 
 
 def certificate(pki: pathlib.Path, name: str, days: int = 90, by: str = "ca", address: str | None = None) -> None:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The reference quotes a text for each alarm, and the programs really print it."""
 
 import re

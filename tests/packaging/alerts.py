@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Alert rules and dashboard: every metric they name is on a real /metrics page, and an alarm of fairwayd arrives, by a real
 Prometheus with our rules, at a real Alertmanager."""
 

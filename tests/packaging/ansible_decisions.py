@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The decisions of the Ansible collection. Needs neither Ansible nor a build; tests/chaos/ansible_roles.py tests the roles."""
 
 import datetime

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs ansible-lint on a copy of packaging/ansible, builds the collection, and reads its documentation. Needs no build of Fairway."""
 
 import json

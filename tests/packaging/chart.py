@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Helm chart, installed into a real API server by the commands of the manual. No kubelet runs: lab/pod.py starts fairwayd
 with the files, modes and arguments that the API server has stored."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Helm chart on a real kubelet, by the commands of the manual. One cluster stands for both datacenters, and the client is outside it."""
 
 import base64

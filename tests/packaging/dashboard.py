@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Grafana dashboard: what its counts return in promtool, and its links."""
 
 import json

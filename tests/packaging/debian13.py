@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Debian 13 and Ubuntu 24.04: the package builds there without a warning, looks right with that system's libraries, and lives under its systemd.
 
 Makes a system of its own with debootstrap and works in it with systemd-nspawn. Needs root and a mirror. FAIRWAY_SUITE=noble is Ubuntu 24.04.
@@ -8,7 +8,7 @@ FAIRWAY_SYSTEM names a system made earlier, which is used as it is and kept; FAI
 import os
 import pathlib
 
-from packages import ROOT, check, debootstrap, run, story, tell
+from packages import ROOT, check, debootstrap, provide_micromamba, run, story, tell
 
 SUITE = os.environ.get("FAIRWAY_SUITE", "trixie")
 # Whose libraries behave otherwise than those of Debian 12: curl and OpenSSL (https), c-ares (aliases), libmicrohttpd and GnuTLS (remote control).
@@ -23,6 +23,7 @@ class World:
         self.root = pathlib.Path(os.environ.get("FAIRWAY_SYSTEM", lab.directory / SUITE))
         if not self.root.exists():
             debootstrap(SUITE, self.root, "git")
+            provide_micromamba(self.root)
         run("rm", "-rf", self.root / "fairway", self.root / "packages")
         run("git", "clone", "-q", "--no-hardlinks", f"file://{ROOT}", self.root / "fairway")
         (self.root / "packages").mkdir()
@@ -44,6 +45,7 @@ class World:
 @story("its package builds without a warning and with a quiet lintian, and depends on the time zones that have moved", stop=True)
 def _(world):
     world.run("packaging/install-packages", "build", "package", "run")
+    world.run("packaging/install-toolchain")
     world.run("packaging/build-deb", "/packages", within=7200, FAIRWAY_MESON=f"-Dwerror=true -Db_pch=false {os.environ.get('FAIRWAY_MESON', '')}")
     check("tzdata-legacy" in run("dpkg-deb", "--field", world.package(), "Depends").stdout, "tzdata-legacy")
 

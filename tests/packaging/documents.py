@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The manual agrees with the programs: the reference is current, every YAML example loads, and every command exists.
 
 A ```yaml block must be a whole configuration, unless one of these comments precedes it:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The shipped hooks name the cause if one of their files is not text. Needs no build and no database."""
 
 import gzip

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The OCI image: built from its recipe on a fresh Debian 12, it serves as its own user, reloads, and remembers.
 
 Installs the package that FAIRWAY_DEB names; without it the build stage compiles the source tree, unoptimized. Needs root, buildah and
@@ -11,7 +11,7 @@ import os
 import pathlib
 import signal
 
-from packages import ROOT, UNREACHABLE, Process, check, debootstrap, equal, run, story, tell, wait_until
+from packages import ROOT, UNREACHABLE, Process, check, debootstrap, equal, provide_micromamba, run, story, tell, wait_until
 
 CONFIG = """
 dns: {listen: ["127.0.0.1:53"]}
@@ -33,17 +33,20 @@ class World:
         check(os.geteuid() == 0, "this test needs root: it builds an image")
         self.lab = lab
         self.buildah = ["buildah", "--root", lab.directory / "images", "--runroot", lab.directory / "containers", "--storage-driver", "vfs"]
-        source = "--build-arg=FAIRWAY_MESON=-Doptimization=0"
         if package := os.environ.get("FAIRWAY_DEB"):
             (lab.directory / "packages").mkdir()
             run("cp", package, lab.directory / "packages")
-            source = f"--build-context=package={lab.directory}/packages"
+            source = [f"--build-context=package={lab.directory}/packages"]
+        else:
+            source = ["--build-arg=FAIRWAY_MESON=-Doptimization=0", f"--build-context=micromamba={lab.directory}/debian/usr/local"]
         debootstrap("bookworm", lab.directory / "debian")
+        if not package:
+            provide_micromamba(lab.directory / "debian")
         (lab.directory / "debian/etc/dpkg/dpkg.cfg.d/slim").write_text("path-exclude /usr/share/doc/*\npath-exclude /usr/share/man/*\n")
         base = self.run("from", "scratch")
         self.run("add", base, lab.directory / "debian", "/")
         self.run("commit", base, "localhost/base")
-        run(*self.buildah, "build", "--isolation=chroot", "--build-arg=BASE=localhost/base", source, "--tag=fairway", ROOT, within=5400)
+        run(*self.buildah, "build", "--isolation=chroot", "--build-arg=BASE=localhost/base", *source, "--tag=fairway", ROOT, within=5400)
         self.image = json.loads(self.run("inspect", "--type=image", "localhost/fairway"))["OCIv1"]["config"]
         equal(sorted(self.image["Volumes"]), ["/run/fairway", "/var/lib/fairway"], "volumes")
         self.state, self.config = lab.directory / "volume", lab.directory / "fairway.yaml"

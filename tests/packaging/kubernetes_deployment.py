@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The deployment `kubernetes`, installed unchanged into three real API servers, loses each Kubernetes cluster in turn. Needs root.
 
 Each machine of the deployment is a network namespace, and the test is `admin`. Real controllers create the tokens and the pods. No kubelet

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks every relative link, anchor and image in the Markdown files, and that docs/README.md lists every page. Needs no build."""
 
 import argparse

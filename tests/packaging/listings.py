@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks that the manual quotes the files of packaging/deployments as they are, and leaves none out. Needs no build.
 
 A code block that follows the line `<!-- listing: PATH -->` must equal that file. Each step of a deployment and each file of its machines

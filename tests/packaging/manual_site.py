@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """packaging/build-site builds without a warning, and the site is complete without a network or the repository."""
 
 import html.parser

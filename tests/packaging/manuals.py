@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What is installed beside the programs: manual pages, schema, completions, unit, examples; each said to be right by
 whoever reads it in the end (man, a JSON Schema validator, bash, systemd, fairwayctl)."""
 
@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import sys
 
-import jsonschema  # Debian's python3-jsonschema and python3-yaml: the judges of the editors' schema
+import jsonschema
 import yaml
 
 from packages import BUILT, PACKAGING, ROOT, HEAD, Fairwayd, check, equal, story, tell

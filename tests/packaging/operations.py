@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """docs/metrics.md agrees with a real scrape, and docs/api.md with the OpenAPI description and with a running daemon."""
 
 import grp

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Debian package on a fresh Debian 12 under a real systemd: installed, started, asked, reloaded, upgraded, removed.
 
 Builds the package (or takes the one that FAIRWAY_DEB names), makes a Debian of its own with debootstrap, and boots that

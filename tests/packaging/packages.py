@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 
@@ -9,6 +10,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "integration"))
 from world import *  # noqa: E402,F401,F403
 from world import CHECKS, HEAD, SHOP, Failure, shop, words  # noqa: E402,F401
+from lab import Skip, conda  # noqa: E402
 
 # Systems that a test makes for itself, by name: a mirror, its components, and debootstrap's script. That of Debian 12 does not know Ubuntu's
 # latest by name.
@@ -36,6 +38,15 @@ def debootstrap(suite: str, root: pathlib.Path, *include: str) -> None:
     mirror, components, script = SYSTEMS[suite]
     run("unshare", "--mount", "debootstrap", "--variant=minbase", f"--components={components}",
         "--include=" + ",".join(["ca-certificates", *include]), suite, root, mirror, f"/usr/share/debootstrap/scripts/{script}")
+
+
+def provide_micromamba(root: pathlib.Path) -> None:
+    """Gives a system of the test this machine's micromamba, and the authorities that this machine adds for its mirrors."""
+    if why := conda.missing():
+        raise Skip(why)
+    shutil.copy(shutil.which("micromamba"), root / "usr/local/bin")
+    shutil.copytree("/usr/local/share/ca-certificates", root / "usr/local/share/ca-certificates", dirs_exist_ok=True)
+    run("chroot", root, "update-ca-certificates")
 
 
 def check_installed_hooks(prefix: pathlib.Path, scratch: pathlib.Path) -> None:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a packager runs: `meson setup`, `meson compile` and `meson test`, without root and without a network.
 
 FAIRWAY_MESON has options for `meson setup`. The default is an unoptimized build in units of eight sources, because the package's build
@@ -38,7 +38,7 @@ class Packager:
         confined = ["unshare", "--net", "--mount", "sh", "-c", prepare + ' && exec "$@"', "sh",
                     "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]
         env = {name: value for name, value in os.environ.items() if name.startswith(("CXX", "CCACHE_"))}
-        env |= {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": str(self.tree)}
+        env |= {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": str(self.tree)}
         result = subprocess.run([*confined, *command], cwd=self.tree, env=env, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         check(result.returncode == 0, f"{' '.join(command)}: {result.stdout[-6000:]}")
         return result.stdout

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """docs/install.md: cloned, built and installed into a prefix of its own, it does its work with the checkout deleted.
 
 FAIRWAY_MESON has options for `meson setup` (default: those of the manual). If FAIRWAY_DEB names a package that `build-deb --work` has

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Each command that a quick start suggests works when it is typed, also after a recovery. It uses the quick starts' fixed ports."""
 
 import os

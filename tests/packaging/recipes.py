@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The programs that stand beside recipes: what they make of what the client of a product says. The clients are stand-ins, which say
 what the products' manuals show."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every place that names the release agrees with meson.build, and dpkg orders it after the earlier releases."""
 
 import pathlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The worked runbook for PostgreSQL, as it is installed, on a real primary and standby with fairwayd in front."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """zsh and fish, each with its completion loaded as the package installs it, complete what bash does."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The function that gives the steps of packaging/deployments a machine's name and address. Needs no build."""
 
 import pathlib

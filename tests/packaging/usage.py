@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every script that the manual names prints its own usage for --help, and does nothing else. Needs no build."""
 
 import pathlib
@@ -14,7 +14,7 @@ from markdown_pages import ROOT, project_pages
 sys.path.append(str(ROOT / "tests"))
 from lab import Lab, check, story, tell  # noqa: E402
 
-TOOLS = ("dirname", "readlink", "sed")  # all that a script finds in its PATH
+TOOLS = ("dirname", "readlink", "sed")  # all that a script finds in its PATH, besides Python
 # A script without any of these would do its work, so it is not started: the option, argparse, a test's tell(), or a hook's common.sh.
 HANDLERS = r'--help|parse_args\(|\btell\(|/common\.sh"'
 
@@ -55,6 +55,7 @@ def _(lab: Lab) -> None:
     tools = lab.directory / "tools"
     tools.mkdir()
     (tools / "yaml").symlink_to(pathlib.Path(yaml.__file__).parent)
+    (tools / "python3").symlink_to(sys.executable)
     for name in TOOLS:
         (tools / name).symlink_to(shutil.which(name) or name)
     named, problems = named_scripts(), []

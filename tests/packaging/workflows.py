@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The GitHub workflows: actionlint accepts them, only publishing jobs can write, and together they run every test program."""
 
 import pathlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Kept results, --failed, --release and --search, with the real runner in small git repositories."""
 
 import os
@@ -40,6 +40,7 @@ class Repository:
         for file in (".gitignore", "tests/run", "tests/lab/world.py", "tests/lab/crashes.py"):
             self.write(file, (ROOT / file).read_text())
         self.write("packaging/install-packages", "#!/bin/sh\n")
+        self.write("packaging/with-python", '#!/bin/sh\nshift\nexec "$@"\n')
         self.write("meson.build", "  version: '1.0.0',\n")
         self.write("tests/programs.table", "".join(map(row_of, names)))
         for name in names:

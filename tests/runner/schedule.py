@@ -29,7 +29,8 @@ SANITIZER_OPTIONS = {
 
 def command_of(program: Program) -> list[str]:
     words = [word.replace("$BUILD", directory_of(program.build)).replace("$SEED", str(program.seed)) for word in shlex.split(program.command)]
-    return ["env", *(part for word in words for part in ([sys.executable, "-B", word] if word.endswith(".py") else [word]))]
+    python = [] if words[0] == "/usr/bin/python3" else [sys.executable, "-B"]  # Ceph's modules exist only for Debian's Python.
+    return ["env", *(part for word in words for part in ([*python, word] if word.endswith(".py") else [word]))]
 
 
 def environment_of(program: Program) -> dict[str, str]:

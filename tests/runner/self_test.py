@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The runner's verdicts, and that the table lists every test program."""
 
 import pathlib

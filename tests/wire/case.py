@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Names are found whatever their case, and the question comes back letter by letter."""
 
 import random

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Truncation and TCP, client subnet by RFC 7871 where the answer depends on it, and mutilated packets."""
 
 import random

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Cookies that several servers share, response rate limiting, and floods: of TCP that leave UDP unharmed, and the reverse."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every name of the zone times every type, against an oracle of a few lines; and what dig and kdig make of it."""
 
 import subprocess

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The rules of the message by table: name x type x flags, and what is wrong on purpose. What a question may carry besides
 itself (flags, EDNS, options, transport) must not change what it is answered."""
 

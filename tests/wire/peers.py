@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Fairway, NSD and Knot answer one generated corpus alike: rcode, AA, TC, and each section as a set.
 
 FAIRWAY_CORPUS=RICH,PLAIN,QUERIES sets the size, FAIRWAY_CORPUS_SEED the seed. What may differ, and why, is WHY below;

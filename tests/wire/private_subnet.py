@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A private client subnet from a public source selects no address with `networks`. A PROXY header gives each query its source."""
 
 import ipaddress

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Behind dnsdist, which is from Debian and speaks the PROXY protocol: Fairway still knows where each client is."""
 
 import pathlib

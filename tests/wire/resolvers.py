@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Resolvers from Debian in front: unbound, BIND, PowerDNS Recursor and Knot Resolver find Fairway from the root, dnsmasq is told.
 
 NSD is the root and the child; Fairway is what lies between. Each resolver has its quirks on: names minimised (RFC 9156),

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Other name servers take our zones: BIND, Knot and NSD, all from Debian, as secondaries.
 
 One zone is signed and needs a TSIG key, the other one is neither signed nor asks for a key.

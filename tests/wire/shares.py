@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Weighted answers are one datacenter each, in the shares that were asked for."""
 
 import collections

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A signed zone behind everybody who validates: delv, unbound, Knot Resolver and PowerDNS Recursor, all from Debian.
 
 NSD is the root, which is signed, too, and has our DS record; and it is two children of ours, of which one is signed. So each

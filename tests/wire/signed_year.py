@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A seeded year in the life of a signed zone: Fairway's and its secondary's answers validate at every step.
 
 fairwayd runs under libfaketime, NSD is the secondary, and dnspython validates from the DS record on, as of the true

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Nodes of a cluster with different zones or keys: what NSD gets from them as their secondary, and what they report."""
 
 import pathlib

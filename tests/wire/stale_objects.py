@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A node of a cluster that cannot watch Kubernetes does not transfer its outdated zone while another node can."""
 
 import pathlib

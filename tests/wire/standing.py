@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """NSD as the secondary of a signed zone follows failovers, drains and Kubernetes objects, also over restarts, upgrades and restores."""
 
 import json

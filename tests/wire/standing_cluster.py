@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """NSD copies a signed zone from all three nodes of a cluster, while they decide, stop and return."""
 
 import pathlib

@@ -3,10 +3,11 @@
 import time
 from typing import TYPE_CHECKING, Any
 
-import dns.dnssec  # type: ignore[import]
-import dns.exception  # type: ignore[import]
-import dns.message  # type: ignore[import]
-import dns.query  # type: ignore[import]
+import dns.dnssec
+import dns.exception
+import dns.message
+import dns.query
+import dns.rdataset
 
 from ..violation import Violation
 from .on_call import CONFIGURATION
@@ -28,7 +29,7 @@ def expect_signed_answers(scenario: "Scenario", lost: str) -> None:
         try:
             (keys, key_signatures), (addresses, signatures) = _query(server, zone, "DNSKEY"), _query(server, layout.service, "A")
             trusted = [key for key in keys if dns.dnssec.make_ds(keys.name, key, "SHA256").digest.hex() in published]
-            dns.dnssec.validate(keys, key_signatures, {keys.name: trusted})
+            dns.dnssec.validate(keys, key_signatures, {keys.name: dns.rdataset.from_rdata_list(keys.ttl, trusted)})
             dns.dnssec.validate(addresses, signatures, {keys.name: keys})
         except (OSError, ValueError, dns.exception.DNSException):
             return False

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The beginning and the end of an alarm reach the webhook, the history and the log once."""
 
 import datetime

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The status page in a browser: live without a reload, legible in light and dark, whole on a phone, useful without JavaScript and
 without a mouse. With FAIRWAY_PICTURES=DIRECTORY it leaves pictures there."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """One evening as a tired person sees it: a site dies, an approval waits, an old primary comes back, a drain, a freeze, a site that comes and
 goes, the daemon dies. At each moment the page and `fairwayctl status` say what is wrong, since when, why, and what to do next, and what they
 tell to do is right.

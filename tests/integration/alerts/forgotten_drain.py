@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A drain without `--for` stays, and pages after a day: by Fairway's own posts and through Prometheus, with the shipped files."""
 
 import pathlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The morning after a drain, an outage, a failover and a restart: the graphs and the timeline, in a browser behind nginx."""
 
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Who is told: a real Alertmanager hears of alarms, webhooks of transitions, streams of everything; and nobody waits for them."""
 
 import json

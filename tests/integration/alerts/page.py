@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The status page without a browser: well-formed, escaped, complete, and nothing in it from elsewhere."""
 
 import json

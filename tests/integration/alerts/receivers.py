@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The shipped receivers in a real Alertmanager. Loopback servers stand in for Slack, Teams and PagerDuty, and their messages are checked
 against the vendors' published formats.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Past incidents and their reports: downtime, objectives, approvals, drills, crashes, and a large journal."""
 
 import contextlib

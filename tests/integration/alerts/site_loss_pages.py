@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The loss of a site sends one page and one resolution, by Fairway's own posts and through Prometheus. Both use the shipped files unchanged.
 
     tests/integration/alerts/site_loss_pages.py [SERVICES]    20 by default

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A name server whose clock is behind still pages. Alertmanager takes an alert whose `endsAt` has passed as resolved."""
 
 import pathlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An open status page is never falsely green: directly and behind nginx, in one tab and in twenty."""
 
 import time

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Makes docs/images/status-page.png: the status page of a real daemon after the loss of a datacenter.
 
     FAIRWAY_BUILD=$PWD/build python3 -B tests/integration/alerts/status_picture.py

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """fairwayctl test-page and the heartbeat, with real Alertmanagers and the shipped routes."""
 
 import concurrent.futures

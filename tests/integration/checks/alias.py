@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An endpoint that is a name of somebody else's (`alias`), followed as a resolver says it (L3, L6).
 
 Knot has the name and nginx stands behind its addresses. fairwayd resolves as any program of its machine does: it lives in

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The manual's autoscaled servers behind a real Consul agent, which returns only three of them without EDNS (L6)."""
 
 import yaml

@@ -1,9 +1,10 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The generic checks against servers that others wrote: nginx, nghttpd, a gRPC server, Prometheus, unbound.
 
 Every row of CHECKS is a check and what must be seen of it: outcome, reason, and a part of what is told to people.
 """
 
+import sys
 import time
 import urllib.error
 import urllib.request
@@ -179,7 +180,7 @@ class World:
             "nginx": ["/usr/sbin/nginx", "-p", home / "nginx", "-e", home / "nginx" / "error.log", "-c", home / "nginx" / "conf"],
             "tinyproxy": ["tinyproxy", "-d", "-c", home / "proxy" / "conf"],
             "nghttpd": ["nghttpd", "--no-tls", "-a", self.site, "-d", home / "nginx", ports["h2c"]],
-            "grpc": ["/usr/bin/python3", "-B", __file__.replace("checks.py", "grpc_health.py"), f"{self.site}:{ports['grpc']}"],
+            "grpc": [sys.executable, "-B", __file__.replace("checks.py", "grpc_health.py"), f"{self.site}:{ports['grpc']}"],
             "prometheus": ["prometheus", f"--config.file={home}/prometheus/conf", f"--storage.tsdb.path={home}/prometheus/data",
                            f"--web.listen-address={self.site}:{ports['prometheus']}"],
         }

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Endpoints that probe their `cname`, when the name is deleted or the resolver fails (L3). The resolver is Unbound."""
 
 from __future__ import annotations

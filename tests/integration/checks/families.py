@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`families: independent` on the wire: a site whose IPv6 is down leaves AAAA answers, and A ones never notice (L11)."""
 
 

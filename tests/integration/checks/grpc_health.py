@@ -1,5 +1,5 @@
-#!/usr/bin/python3
-"""A gRPC server (Debian's python3-grpcio) with the standard health protocol: grpc_health.py ADDRESS:PORT
+#!/usr/bin/env python3
+"""A gRPC server (grpcio) with the standard health protocol: grpc_health.py ADDRESS:PORT
 
 Serving as a whole and for shop.Orders, not for shop.Payments; any other service is not known. Messages are packed by hand:
 the protocol's own stubs are not in Debian.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """How long until a dead web tier is no longer answered, at a dozen phases of the probe's rhythm."""
 
 import time

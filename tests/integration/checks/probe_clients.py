@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Probes behave like real clients, at any number of services, and one check or hook costs only itself."""
 
 import asyncio

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three name servers in three datacenters that vote: each with its own eyes, over TLS that knows both sides."""
 
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A node's own certificate: what check-config, a reload, an upgrade and a start do with an unusable one."""
 
 import os

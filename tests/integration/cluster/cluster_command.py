@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`fairwayctl cluster`, and the history on a surviving node after the node that ran the hooks is lost."""
 
 import json

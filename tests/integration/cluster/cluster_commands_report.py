@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The report and the timeline of every node have the commands of all nodes, each once."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Two machines with one node.name, and the events that must not be mistaken for that. Each machine is a network namespace."""
 
 import time

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A cluster sends one page and one resolution for an incident: to a real Alertmanager, and through a real Prometheus, with the shipped files."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The procedures of docs/cluster-operations.md and the rollout of changes.md, with the pages' own commands, on one cluster from its first node on.
 
 Throughout, www is drained in two of its three datacenters, and batch is frozen on a datacenter that has failed since. So a node

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The etcd client against a real etcd: a restore with authentication, the limits of the gateway, and the end of the alarm."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A program that is older than the previous release is refused, and the operator learns which release to install.
 
 The old program is a copy of this fairwayd with another version, because nothing but the version decides.

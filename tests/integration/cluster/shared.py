@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three name servers that share an etcd of three members: the runbook on one of them at a time, and records that all have."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The stored state of every release opens whole, and the interfaces of the last one keep working.
 
     compat.py RELEASE [--record]

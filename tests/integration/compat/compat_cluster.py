@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Two nodes with empty state directories take over the records that a release has left in etcd (tests/compat/RELEASE/cluster).
 
     compat_cluster.py RELEASE

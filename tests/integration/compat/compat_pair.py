@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Both nodes of a pair start on the state that a release has left (tests/compat/RELEASE/pair).
 
     compat_pair.py RELEASE

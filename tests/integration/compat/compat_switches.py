@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A switch that a release has stored at any of its steps continues to the right outcome.
 
     compat_switches.py RELEASE [--record]

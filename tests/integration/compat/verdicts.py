@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The documented verdicts: a table of a check, what a server does, and the answer that clients get.
 
 In each row a service prefers east, and west is healthy throughout. East is healthy at first, and then behaves as the row says. A row that

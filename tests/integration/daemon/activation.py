@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Sockets that the service manager has opened: taken where the configuration means them, and handed on."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The HTTP API held against its description: every path there answers as it says, and every path of the server is there."""
 
 import http.client
@@ -6,7 +6,7 @@ import json
 import re
 import socket
 
-import jsonschema  # Debian's python3-jsonschema and python3-yaml, as in tests/packaging/manuals.py
+import jsonschema
 import yaml
 
 from world import BATCH, HEAD, ROOT, WEB_CHECKS, WWW, WWW_SERVICE, Fairwayd, batch, check, equal, story, tell, two_sites, wait_until, words

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Bad input: each broken configuration gives one precise message with file, line and column, and a non-zero status."""
 
 import os

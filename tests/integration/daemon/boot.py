@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A start on a machine whose addresses or data files are not as they were."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A single name server whose clock is wrong: those that it checks tell."""
 
 import time

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """L20: what ran yesterday starts today, whatever has become of its configuration, its disk and its version."""
 
 import datetime
@@ -72,7 +72,7 @@ def _(world):
     equal(severity, "warning", "severity")
     check(str(fairway.config) in text and "nonsense" in text, f"it names the file and its error: {text}")
     time.sleep(1)
-    again = datetime.datetime.utcnow()
+    again = datetime.datetime.now(datetime.UTC).replace(tzinfo=None)
     fairway.reload(expect=1)
     check(raised(fairway, "configuration") < again, "another refusal begins no other alarm")
     fairway.kill()

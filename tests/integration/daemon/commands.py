@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The operator's hand: drain, reload, explain, metrics; and what is refused."""
 
 import grp

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """fairwayd as the first process of a container, without an init in front of it: here, of a process namespace."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What fails beside it - the disk, the store, its thread, descriptors - fails, and it answers, decides, says so, and recovers by itself."""
 
 import contextlib

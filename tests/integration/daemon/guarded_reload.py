@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What is loaded is served, and what the guard against losing most services refuses stays refused over a restart."""
 
 import shutil

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Guards: what readers and careless requests may cost, and that a guard which fails says so."""
 
 import http.client

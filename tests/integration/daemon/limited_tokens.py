@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tokens of remote control that are limited to commands, to services, or to reading."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A name server keeps serving when its host name changes, or when its web server moves to all addresses."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """IP addresses in the configuration need no resolver. The resolver here never responds, and each address is a socket of the test."""
 
 import select

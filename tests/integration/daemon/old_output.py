@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The output of hooks that 0.1.0 and 0.2.0 stored has no marks. Operators get it, and the unauthenticated web server never shows it.
 
 Each scenario takes the recorded databases of a release, and adds failed hooks in the words of that release.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No option is dropped in silence: a dry run changes nothing, and an option that does not apply is refused or warned of."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Outgoing requests: trusted CAs, proxy variables, lost resolvers and slow receivers.
 
 The test runs in its own namespaces, where it replaces the resolvers and the CAs of the system.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """--reload-on-change, with files that are replaced as a kubelet does it."""
 
 from __future__ import annotations

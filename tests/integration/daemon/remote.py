@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Remote control: the control API over TLS, for those who hold a token; and datacenters that report about themselves."""
 
 import http.client

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """L20: start, restart and a damaged state."""
 
 import datetime

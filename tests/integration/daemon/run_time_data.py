@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Joins, their drains and replaced data files are events: they need no reload, and disturb nothing else."""
 
 from __future__ import annotations

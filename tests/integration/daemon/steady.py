@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Reload after reload, with upgrades between, under 20,000 questions a second, beside the same load and nothing else: no question
 lost, none answered wrong, nothing that grows, counters that do not go back.
 

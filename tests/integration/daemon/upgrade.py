@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Another process takes the place of a running fairwayd, and nobody who asks notices; or it does not, and nobody notices either."""
 
 import json

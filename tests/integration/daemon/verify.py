@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """check-config --verify probes a candidate with its own files, and leaves the running configuration alone."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`approve --datacenter` with the failovers of cloned databases, across a restart of the name server."""
 
 import contextlib

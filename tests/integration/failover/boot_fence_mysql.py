@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The boot fence of MariaDB, run as its systemd drop-in runs it. With the argument `mysql`: MySQL instead."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The boot fence of PostgreSQL, run as its systemd drop-in runs it. tests/chaos/unattended_return.py tests it under systemd."""
 
 import contextlib

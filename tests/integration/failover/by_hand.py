@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Without a runbook: the answer follows the database's role and nothing else (L13, L14)."""
 
 import time

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A site that has only backups: its application is down until a hook has restored one, and that hook reports its progress."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Follows docs/drbd.md with Debian's DRBD in two emulated machines, while a client writes wherever DNS sends it.
 
 The guests have no systemd: a script stands in for `systemctl`. The checks keep their intervals and timeouts, but have no hold-down.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """With a runbook: the primary site dies, the database is fenced and promoted by the operator's programs, the answer
 follows, a resolver in front follows; the way back is the operator's; under `approval` a person decides."""
 

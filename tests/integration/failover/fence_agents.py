@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The last resort of the shipped fences, with fence_ipmilan and two simulated BMCs of one machine that ssh does not reach."""
 
 from __future__ import annotations

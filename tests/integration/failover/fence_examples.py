@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The manual's options for IPMI, Redfish, vCenter and Proxmox, with the real agents and simulated devices on loopback."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A login that hangs or fails, with real OpenSSH on loopback: the fence of every product, and the checks that log in."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The order, the retries and the end of the agents in a fence, with a scripted agent; and what the code of a settings file sees."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The fence of a failover, with real PostgreSQL and scripted agents, when the old primary's machine returns or hangs."""
 
 from __future__ import annotations

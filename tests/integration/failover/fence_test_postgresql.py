@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """test-fence.sh with PostgreSQL in three sites, and two services that fail over automatically."""
 
 from __future__ import annotations

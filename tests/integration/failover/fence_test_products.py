@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """test-fence.sh with the product in the argument: patroni, mysql or postgresql-backup."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The hooks and the check of packaging/runbooks/postgresql-backup on two servers, with the program of the deployment `backups`.
 
 A file stands for the running application.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The hooks of packaging/runbooks/mysql on three servers, with a client that writes. With the argument `mysql`: MySQL instead of MariaDB."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the hooks of packaging/runbooks/mysql keep for an old primary: the options of replication, and the rows that only it has.
 
 With the argument `mysql`: MySQL instead of MariaDB.

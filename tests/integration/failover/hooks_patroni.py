@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The hooks of packaging/runbooks/patroni on three clusters, one of them with two members, with a client that writes."""
 
 from __future__ import annotations

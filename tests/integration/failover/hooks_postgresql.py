@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The runbook's hooks for PostgreSQL, run directly against real servers while a client writes."""
 
 import ctypes

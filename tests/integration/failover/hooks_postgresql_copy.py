@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the hooks for PostgreSQL do for rows that a switch would destroy: the copy before a rewind, and unlogged tables.
 
     hooks_postgresql_copy.py [--conda] [SCENARIO]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Fails each call from which a PostgreSQL hook decides or reports, in turn. The hook has to fail, or its result has to be true.
 
     hooks_postgresql_faults.py [SCENARIO [CALL]]     regular expressions that select functions of this file, and calls

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A new process does not take over while an automatic failover is pending, because it would not know the replication lag."""
 
 from world import HEAD, SHOP, Fairwayd, Lab, check, equal, story, tell, wait_until

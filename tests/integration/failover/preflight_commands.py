@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What preflight reports about a command of the settings, with PostgreSQL and the real sudo. Each login mounts the test's own sudoers."""
 
 from __future__ import annotations

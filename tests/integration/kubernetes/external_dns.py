@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Records that ExternalDNS sets by its webhook provider: which endpoints they make, and what is refused."""
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import threading
 import time
 import typing
 
-import yaml  # Debian's python3-yaml
+import yaml
 
 from world import HEAD, ROOT, WEB_CHECKS, ZONE, Fairwayd, Silence, check, equal, story, tell, wait_until, within_points
 from lab.external_dns import MEDIA, Ended, ExternalDns, Soft, record

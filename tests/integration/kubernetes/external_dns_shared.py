@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three name servers that share the records of ExternalDNS by an etcd: whichever is told, all have them."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Addresses from Kubernetes, followed in a real API server: its list, its watch, its tokens and its rights.
 
 East is configured by its address. West is what an ingress, a service or a gateway of its cluster says. The test writes their

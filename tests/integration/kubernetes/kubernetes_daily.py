@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Kubernetes from day to day: kubeconfigs as programs write them, objects that replace each other, clusters that come and go.
 
 The API servers are mocks (lab/kubernetes_mock.py), so these stories need nothing that Debian lacks.

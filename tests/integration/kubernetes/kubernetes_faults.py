@@ -1,7 +1,7 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """API servers of Kubernetes that fail: none of it takes an address away, and a person is told what it is.
 
-The server is a mock (lab/kubernetes_mock.py), and the first stories ask Debian's kubectl and python3-kubernetes whether it is a good one.
+The server is a mock (lab/kubernetes_mock.py), and the first stories ask Debian's kubectl and the Python client whether it is a good one.
 """
 
 from __future__ import annotations
@@ -85,7 +85,7 @@ def _(world: World) -> None:
             watch.kill()
 
 
-@story("python3-kubernetes gets, lists and watches it, and understands its refusals", stop=True)
+@story("the Python client gets, lists and watches it, and understands its refusals", stop=True)
 def _(world: World) -> None:
     sys.path.sort(key=lambda place: place.endswith("integration/kubernetes"))  # kubernetes.py beside this file is not the library
     from kubernetes import client, watch

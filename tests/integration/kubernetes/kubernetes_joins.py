@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Objects of a Kubernetes cluster that have joined services: how they are drained, and how they leave."""
 
 from __future__ import annotations

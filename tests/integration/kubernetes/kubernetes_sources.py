@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """HTTPRoutes, OpenShift's Routes, the filter of addresses, and an account with rights in single namespaces, in a real API server.
 
 No controller runs: the test writes each status. fairwayd has an /etc/hosts of its own, with the name of a router.

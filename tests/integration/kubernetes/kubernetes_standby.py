@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A joined service with a database sends no client to the standby while the primary's object is merely unknown."""
 
 from __future__ import annotations

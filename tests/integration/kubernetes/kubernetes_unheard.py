@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A name server without state, and Kubernetes sources that it has not heard yet. The API servers are mocks."""
 
 from __future__ import annotations

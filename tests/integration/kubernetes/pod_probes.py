@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a kubelet and `kubectl exec` rely on: /readyz, /healthz, and check-config on standard input."""
 
 from __future__ import annotations

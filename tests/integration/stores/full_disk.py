@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The postgres check against a primary whose disk fills up, or that blocks its query."""
 
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The mysql check against a Galera cluster of three: what a node that is left alone says of itself."""
 
 from world import HEAD, Fairwayd, check, equal, story, tell, wait_until

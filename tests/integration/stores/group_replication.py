@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The mysql check against MySQL itself: a group of three that loses its primary, then its majority, and a replica of the old kind."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A healthy primary that does not let Fairway in, or is back soon: users stay with it, nothing is fenced, an alarm says so (L1a, L15).
 
 PostgreSQL and MariaDB in two sites each, `failover: automatic` and hooks that only note that they ran. Each story takes a little longer

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The mongodb check against MongoDB itself: a replica set that loses its primary, then its majority, and servers that are special."""
 
 from __future__ import annotations

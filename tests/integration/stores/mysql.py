@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The mysql check against MariaDB: a primary and a replica of it, by the account that the manual grants."""
 
 import contextlib

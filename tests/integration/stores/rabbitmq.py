@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """RabbitMQ, three nodes of it: told apart from the other stores because it takes a minute to start (tests/run --all)."""
 
 from world import HEAD, Fairwayd, equal, story, tell

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The name for readers that the manual prints, through a failover of real servers (L7).
 
     readers.py postgresql|mysql

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Follows the Cassandra guide with a real cluster and a writing client. East has three nodes, and west has one to save CPU time."""
 
 import itertools

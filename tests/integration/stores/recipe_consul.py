@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Consul recipe against three servers and a client agent."""
 
 from recipe_world import RecipeWorld

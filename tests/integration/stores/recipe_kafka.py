@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Follows the Kafka guide with one real cluster in three datacenters. Each has a broker, and an application whose health page writes."""
 
 import itertools

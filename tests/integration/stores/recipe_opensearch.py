@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The OpenSearch recipe against a cluster manager and a data node.
 
 The Elasticsearch recipe runs beside it. That tests its pattern, but not Elasticsearch.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Vault recipe against three servers with integrated storage."""
 
 from recipe_world import HOST, RecipeWorld

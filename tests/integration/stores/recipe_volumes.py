@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The recipe volume-replication with a real Prometheus, which scrapes a mock exporter in each of two datacenters."""
 
 from __future__ import annotations

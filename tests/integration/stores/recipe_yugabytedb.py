@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The recipe for YugabyteDB against a mock master, whose responses are those of its src/yb/master/master-path-handlers.cc."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The redis check against a master and its replica, the three Sentinels that watch them, and a node of a cluster."""
 
 from world import HEAD, Fairwayd, check, equal, story, tell, wait_until

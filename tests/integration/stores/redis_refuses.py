@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A Redis master that refuses something is still the master: users stay where they are, and nothing is fenced or promoted (L1a)."""
 
 import time

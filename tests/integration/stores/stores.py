@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The stateful tier by its own interfaces: etcd, Patroni over it and NATS JetStream, three of each where it takes a majority.
 
 Each check is read from the daemon's status: outcome, reason and facts of real servers in good days and bad ones.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Which PostgreSQL primaries cannot commit without their standby, and so cannot have accepted writes while they were unreachable.
 
 Each test starts the primary with its settings, freezes it, and reads the data loss that `approve --dry-run` states.

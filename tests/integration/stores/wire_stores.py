@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The cassandra and kafka checks against servers that speak the protocols strictly, in old and new versions, and against all that they
 can answer. Debian has neither server; the clients that it has agree with ours first.
 """
@@ -325,18 +325,16 @@ def _(world):
 
 
 def agree_with_drivers(address):
-    import warnings
-    warnings.simplefilter("ignore")  # of asyncore, which the driver uses
     from cassandra.auth import PlainTextAuthenticator
     from cassandra.connection import DefaultEndPoint
-    from cassandra.io.asyncorereactor import AsyncoreConnection
+    from cassandra.io.libevreactor import LibevConnection
     from cassandra.protocol import QueryMessage
     from confluent_kafka.admin import AdminClient, ConfigResource
-    AsyncoreConnection.initialize_reactor()
+    LibevConnection.initialize_reactor()
     for version, cut in ((4, cassandra.MOST), (5, cassandra.MOST), (5, 7)):
         server = Cassandra(address, login=LOGIN, cut=cut, hints=HINTS)
-        driver = AsyncoreConnection.factory(DefaultEndPoint(address, server.port), 10, protocol_version=version, compression=False,
-                                            authenticator=PlainTextAuthenticator(*LOGIN))
+        driver = LibevConnection.factory(DefaultEndPoint(address, server.port), 10, protocol_version=version, compression=False,
+                                         authenticator=PlainTextAuthenticator(*LOGIN))
         answer = driver.wait_for_response(QueryMessage("SELECT * FROM system_views.pending_hints", cassandra.LOCAL_QUORUM), timeout=10)
         equal([list(row) for row in answer.parsed_rows], HINTS, f"rows by version {version}")
         equal(server.faults, [], "faults of the driver")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the errors of the write test mean. An event trigger raises them in a real PostgreSQL."""
 
 from world import HEAD, SHOP, Fairwayd, Lab, check, equal, story, tell, wait_until

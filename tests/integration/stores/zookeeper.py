@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The zookeeper check against an ensemble of three, of which one stops, then two, and against a server that is alone."""
 
 from world import HEAD, Fairwayd, check, equal, story, tell, wait_until

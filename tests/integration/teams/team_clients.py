@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Real OpenTofu and lego against three name servers with etcd, a signed zone and a secondary, in a namespace without a route out."""
 
 from __future__ import annotations

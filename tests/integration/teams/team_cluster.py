@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Teams on three name servers with etcd: no acknowledged write is lost, and no existing name gets NXDOMAIN."""
 
 from __future__ import annotations

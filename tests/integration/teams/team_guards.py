@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A team's token is not trusted. All addresses are local to a network namespace without a route out."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Teams write their names to one name server: the routes, fairwayctl apply, restarts, reloads and upgrades."""
 
 from __future__ import annotations

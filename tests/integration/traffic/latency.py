@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Round trips that are measured elsewhere and told to the daemon: it learns from them where clients go."""
 
 import contextlib

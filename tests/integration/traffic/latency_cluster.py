@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The nodes of a cluster compare where they send client networks."""
 
 from __future__ import annotations

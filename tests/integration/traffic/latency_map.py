@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`fairwayctl latency-map` with synthetic cities: what it writes, what it skips, and when it stops."""
 
 import gzip

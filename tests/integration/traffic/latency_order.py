@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The order of datacenters for a client follows from distance, the latency map and reported samples, and from nothing else."""
 
 from __future__ import annotations

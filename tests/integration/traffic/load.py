@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Load, what-if and a drill: Prometheus says what each datacenter bears, traffic goes where there is room."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Locating clients: layouts of GeoIP databases, client subnets and their scope, replaced files, and the packaged examples."""
 
 from __future__ import annotations

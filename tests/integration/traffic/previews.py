@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Before work in an active/active site: where its clients would go, and whether the store keeps its majority."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The examples of the manual's routing pages give the answers that the pages describe.
 
 Each runs as printed, with its own addresses in a network namespace, and with HTTPS servers that the machine trusts.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The shipped browser script and nginx snippets, unchanged, from Chromium to the daemon's answer."""
 
 import contextlib

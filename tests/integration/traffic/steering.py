@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Weights, partial drains, pools, backups and strict branches on one name server, and the counts of its answers."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """One command shifts the traffic of a service on all nodes, and the counters equal what the clients received."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Follows docs/certificates.md: certbot obtains and renews a certificate from Pebble, through the CNAMEs of `acme_zone`.
 
 BIND has the ACME zone, and unbound is Pebble's resolver. All of them use loopback addresses only.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """check-delegation and the key commands against real servers: Knot has the zone above and is the second name server; each fault is seeded in turn."""
 
 import contextlib

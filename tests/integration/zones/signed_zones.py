@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A signed zone over reloads and restarts: its key is remembered, and a large one is signed after the start."""
 
 import json
