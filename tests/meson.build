@@ -5,7 +5,8 @@ if not cpp.has_header('doctest/doctest.h')
   message('doctest is missing, so this build has no tests.')
   subdir_done()
 endif
-doctest_dep = declare_dependency()
+# It includes <ciso646> and uses __COUNTER__, and clang warns of both.
+doctest_dep = declare_dependency(compile_args: cpp.get_id() == 'clang' ? ['-Wno-#warnings', '-Wno-c2y-extensions'] : [])
 
 add_test_setup('default', is_default: true, env: {'FAIRWAY_ABORT_ON_MISTAKE': '1'})
 

@@ -4,12 +4,12 @@ sim_lib = static_library('sim_world',
   dependencies: [controller_dep, push_dep])
 no_doctest = '-DDOCTEST_CONFIG_DISABLE' # cluster.hpp includes it for the scenarios
 sim_cluster_lib = static_library('sim_cluster', 'net.cpp', 'cluster.cpp', 'etcd.cpp', 'cluster_invariants.cpp', 'store_story.cpp', 'fleet.cpp',
-  cpp_args: no_doctest, dependencies: [controller_dep, push_dep])
-sim_dep = declare_dependency(link_with: [sim_cluster_lib, sim_lib], dependencies: [controller_dep, push_dep])
+  cpp_args: no_doctest, dependencies: [controller_dep, push_dep, doctest_dep])
+sim_dep = declare_dependency(link_with: [sim_cluster_lib, sim_lib], dependencies: [controller_dep, push_dep, doctest_dep])
 
 # What reports to doctest.
 drill_dep = declare_dependency(dependencies: sim_dep,
-  link_whole: static_library('sim_drill', 'drill.cpp', 'cluster/pager.cpp', dependencies: [sim_dep, doctest_dep]))
+  link_whole: static_library('sim_drill', 'drill.cpp', 'cluster/pager.cpp', dependencies: sim_dep))
 
 # The generator of random worlds, and their judges.
 swarm_dep = declare_dependency(dependencies: sim_dep, link_with: static_library('sim_swarm',
