@@ -2,7 +2,7 @@ unit_main = static_library('unit_main', 'main.cpp', include_directories: root, d
 unit_dep = declare_dependency(link_whole: unit_main, dependencies: doctest_dep)
 
 builders_dep = declare_dependency(dependencies: policies_dep,
-  link_with: static_library('builders', 'policies/builders.cpp', dependencies: policies_dep))
+  link_with: static_library('builders', 'policies/builders.cpp', dependencies: [policies_dep, doctest_dep]))
 
 ldns_dep = dependency('ldns', include_type: 'system')
 dns_oracle_dep = declare_dependency(dependencies: [dns_dep, ldns_dep],
@@ -10,7 +10,7 @@ dns_oracle_dep = declare_dependency(dependencies: [dns_dep, ldns_dep],
 
 probe_rig_deps = [probes_dep, threads_dep, dependency('openssl', include_type: 'system'), dependency('zlib', include_type: 'system')]
 probe_rig_dep = declare_dependency(dependencies: probe_rig_deps,
-  link_with: static_library('probe_rig', 'probes/fault_server.cpp', 'probes/once.cpp', 'probes/process.cpp', dependencies: probe_rig_deps))
+  link_with: static_library('probe_rig', 'probes/fault_server.cpp', 'probes/once.cpp', 'probes/process.cpp', dependencies: [probe_rig_deps, doctest_dep]))
 
 top = meson.project_source_root()
 units = {
@@ -50,7 +50,7 @@ units = {
   'switch_search': {
     'sources': files('policies/switch_search_test.cpp'),
     'dependencies': [declare_dependency(dependencies: builders_dep,
-      link_with: static_library('switch_model', 'policies/switch_model.cpp', dependencies: builders_dep))],
+      link_with: static_library('switch_model', 'policies/switch_model.cpp', dependencies: [builders_dep, doctest_dep]))],
   },
   'probes': {
     'sources': files(
