@@ -229,7 +229,8 @@ AnswerPlan select(const Selecting& g, std::optional<EndpointIndex> active) {
     if (!g.cache || !topological(policy)) return with_addresses_of(outline_of(g), g);
     std::string state = state_key(g);
     const PlanOutline* known = g.cache->find(policy, state);
-    return with_addresses_of(known ? *known : g.cache->keep(policy, std::move(state), outline_of(g)), g);
+    if (!known) known = &g.cache->keep(policy, std::move(state), outline_of(g));
+    return with_addresses_of(*known, g);
 }
 
 bool topological(const Policy& policy) {

@@ -82,7 +82,6 @@ bool RemovedServices::find_heirs(Effects& out, Now now) {
 void RemovedServices::pass_on(const Legacy& legacy, ServiceState removed, Effects& out, Now now) {
     ServiceState& heir = services().edit(removed.index);
     const ServiceContext c = context(heir.index, now);
-    const std::string title = c.service.title();
     if (removed.running || removed.rejoin)
         add_transition(out.transitions, c, Change::switch_step, Severity::info,
                        legacy.title + " was removed, so this service continues its " +
