@@ -1,7 +1,7 @@
 """A Kafka broker as far as a client sees its cluster: the protocol, spoken strictly, in the versions of several releases.
 
 Debian has no Kafka. This is written from the definitions of its messages (clients/src/main/resources/common/message) and held against
-the client that Debian has (tests/integration/stores/wire_stores.py). What a client may not say goes to `faults`.
+librdkafka (tests/integration/stores/wire_stores.py). What a client may not say goes to `faults`.
 """
 
 import base64

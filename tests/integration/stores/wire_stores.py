@@ -223,7 +223,7 @@ def disagreement(case, last):
     return f"{case.kind}: {case.name}: expected {case.outcome} {case.reason} {case.words}, found {last['outcome']} {last['reason']}: {said}"
 
 
-@story("the clients that Debian has agree with these servers")
+@story("the Python clients agree with these servers")
 def _(world):
     agree_with_drivers(world.address)
 
@@ -342,6 +342,7 @@ def agree_with_drivers(address):
         server.close()
     for release, mechanism in (("2.1", "PLAIN"), ("2.1", "SCRAM-SHA-256"), ("4.0", "SCRAM-SHA-512")):
         server = Kafka(address, brokers=(1,), release=release, login=LOGIN)
+        server.apis = server.apis | {METADATA: (0, 7)}  # This client would choose a flexible version, which the server lacks.
         client = AdminClient({"bootstrap.servers": f"{address}:{server.port}", "security.protocol": "SASL_PLAINTEXT",
                               "sasl.mechanism": mechanism, "sasl.username": LOGIN[0], "sasl.password": LOGIN[1]})
         metadata = client.list_topics(timeout=10)
