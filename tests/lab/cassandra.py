@@ -1,7 +1,7 @@
 """A Cassandra node as far as a client sees it: the native protocol, versions 3 to 5, spoken strictly.
 
 Debian has no Cassandra. This is written from native_protocol_v4.spec and native_protocol_v5.spec, whose sections are named below, and
-held against the driver that Debian has (tests/integration/stores/wire_stores.py). What a client may not say goes to `faults`.
+held against the Python driver (tests/integration/stores/wire_stores.py). What a client may not say goes to `faults`.
 """
 
 import socket

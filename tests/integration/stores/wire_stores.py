@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The cassandra and kafka checks against servers that speak the protocols strictly, in old and new versions, and against all that they
-can answer. Debian has neither server; the clients that it has agree with ours first.
+can answer. Debian has neither server; the Python clients are tried against ours first.
 """
 
 import struct
