@@ -17,7 +17,7 @@ EVENT = Event("loss", 5, faults=[10], repaired=70, nearest=80, end=100)
 def record(errors: range = range(10, 45), stall: range = range(10, 20), event: Event = EVENT) -> Record:
     """With one write a second of each kind."""
     def writes(first: int, failing: range) -> list[Write]:
-        return [Write(first + at, "east", "east", at, at, "timeout" if at in failing else "") for at in range(100)]
+        return [Write(first + at, "east", "east", at, at, "TimeoutError()" if at in failing else "") for at in range(100)]
 
     return Record([], [event], writes(0, errors), writes(100, stall), {"east": set(range(200)), "west": set(range(200))})
 
@@ -53,6 +53,16 @@ def _(_: None) -> None:
     planned = replace(EVENT, planned=True)
     equal(broken(record(range(12, 13), event=planned)), ["RESUME"], "an error during a stall")
     equal(broken(record(range(0), event=planned), Page(30, "page", "warning")), ["PAGES"], "a warning")
+
+
+@story("in planned work, a write may time out only while Galera pauses all commits for a change of its members")
+def _(_: None) -> None:
+    planned, pause = replace(EVENT, planned=True), range(10, 13)
+    equal(broken(record(range(12, 13), pause, planned)), [], "a timeout during the pause")
+    equal(broken(record(range(14, 15), pause, planned)), ["RESUME"], "a timeout after it")
+    refused = record(range(12, 13), pause, planned)
+    refused.writes[12] = replace(refused.writes[12], error="ConnectionRefusedError()")
+    equal(broken(refused), ["RESUME"], "another error during it")
 
 
 @story("clients return to their nearest site within ten minutes")

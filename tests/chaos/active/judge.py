@@ -11,6 +11,7 @@ ERRORS_END = 25  # seconds after the store can commit again
 TTL = 10
 RETURN = 600 + TTL + 5  # G9's ten minutes, a cached answer, and the intervals of the probes and the client
 STALL = 2        # each member gets two direct writes a second, so a longer gap means that the store cannot commit
+PAUSE = 5        # Galera may stop all commits for about 3 s when a member rejoins
 PAGE_DELAY = 12  # Alertmanager's group_interval, and its wait for two peers
 
 
@@ -36,11 +37,15 @@ def lost_writes(record: Record) -> Iterator[Violation]:
             yield Violation("G2", acknowledged[min(lost)], f"{site} lacks {len(lost)} acknowledged writes, such as {min(lost)}")
 
 
+def is_excused(record: Record, event: Event, write: Write) -> bool:
+    """If a fault does not stall the store, the time counts from the fault. No answer helps a client while all members pause."""
+    if event.planned:
+        return write.error.startswith("TimeoutError") and any(start <= write.end <= end <= start + PAUSE for start, end in stalls(record))
+    return any(start <= write.end <= end + ERRORS_END for start, end in stalls(record) + [(fault, fault) for fault in event.faults])
+
+
 def late_errors(record: Record, event: Event) -> Iterator[Violation]:
-    """If a fault does not stall the store, the time counts from the fault."""
-    causes = [] if event.planned else stalls(record) + [(fault, fault) for fault in event.faults]
-    late = [write for write in errors_in(record, event.start, event.end) if not any(start <= write.end <= end + ERRORS_END for start, end in causes)]
-    if late:
+    if late := [write for write in errors_in(record, event.start, event.end) if not is_excused(record, event, write)]:
         yield Violation("RESUME", late[0].end, f"{event.name}: {len(late)} writes failed that had to succeed, first {late[0]}")
 
 
