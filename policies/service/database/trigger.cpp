@@ -265,9 +265,31 @@ Outage database_silent(const ServiceContext& c, EndpointIndex e) {
             .asks = c.now.mono};
 }
 
+bool database_moves_automatically(const ServiceState& s, const ServiceContext& c) {
+    const auto is_automatic = [](const Service& service) {
+        return service.failover == Service::Failover::automatic;
+    };
+    return is_automatic(c.service) || std::ranges::any_of(followers_of(s, c), [&](ServiceIndex other) {
+               return is_automatic(c.model.services[other]);
+           });
+}
+
+/// The application may only be the first target of a lost site to fail, and that loss needs no approval. So
+/// no operator is asked until the database has responded since, or has a verdict of its own.
+void await_database(Outage& o, const ServiceContext& c, EndpointIndex e, Instant since) {
+    each_database(c, e, [&](const MemberState& m) {
+        if (!looked_at(m) || m.health.works.verdict == Readiness::unready) return;
+        const bool is_failing = m.health.works.fails > 0;
+        if (!is_failing && m.health.last.begun >= since) return;
+        o.asks = o.starts;
+        if (!is_failing) o.look.push_back(m.id);
+    });
+}
+
 Outage application_down(const ServiceState& s, const ServiceContext& c, const SiteClaim& site) {
     Outage o{.kind = Outage::Kind::application_down, .asks = c.now.mono};
     o.starts = *s.site.application_down + c.service.no_primary_hold;
+    if (database_moves_automatically(s, c)) await_database(o, c, site.endpoint, *s.site.application_down);
     const std::string lost = partial_loss(c, site.endpoint);
     // A switch keeps this reason while it waits, and the database may fail meanwhile.
     o.what = "the application in " + c.datacenter(site.endpoint) + " is unhealthy";

@@ -21,6 +21,7 @@ struct Outage {
     Instant asks{};     ///< when a person may be asked, where one has to be
     /// Another name server reaches what fails here (L28).
     bool disputed = false;
+    std::vector<MemberId> look{}; ///< The results of these probes may bring `asks` forward.
 
     bool loses_primary() const { return kind == Kind::site_gone || kind == Kind::database_down; }
 };

@@ -423,6 +423,7 @@ class Stage {
         const Blockers all = at_start(cause, *to, o.person);
         const std::string wait = needs_operator(all);
         const Instant when = wait.empty() ? o.starts : o.asks;
+        if (!wait.empty()) d_.notes.look.append_range(o.look);
         if (c_.now.mono < when) return due(when);
         const auto is_read = [](const Blocker& b) {
             return !b.look.empty();

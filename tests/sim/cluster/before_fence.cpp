@@ -95,6 +95,43 @@ TEST_CASE("L15: a second failover within an hour needs approval if only the appl
     CHECK(s.runbook().promotions().size() == 2);
 }
 
+TEST_CASE("L15, G6: a slow check of the database makes no second failover ask for approval") {
+    std::string service = shipped_service("automatic");
+    service.replace(service.find("stateful: db"), 12,
+                    "stateful: {name: slow, type: postgres, port: 5432, user: fairway, dbname: postgres, "
+                    "max_lag: 5m, interval: 20s, timeout: 10s}");
+    ThreeLocations s({}, sites(2, {{"shop", service}}, with_references));
+    s.kill("east");
+    s.run_until_hooks("fence east, promote west");
+    s.revive("east");
+    s.east().recover();
+    s.pager.runs(5min);
+    REQUIRE(s.not_ready() == "");
+    const auto asks_within = [&](Duration time) {
+        for (Duration passed{}; passed < time; passed += 250ms) {
+            s.pager.runs(250ms);
+            for (const char* node : {"ns1", "ns2", "ns3"})
+                if (!s.alarm(node, "approval").empty()) return true;
+        }
+        return false;
+    };
+    SUBCASE("the site is lost") {
+        s.kill("west");
+        CHECK_FALSE(asks_within(90s));
+        CHECK(s.runbook().promotions().size() == 2);
+    }
+    SUBCASE("the database dies, and the application with it") {
+        s.west().crash();
+        s.target("10.2.0.1:8080", saying::status(503));
+        CHECK_FALSE(asks_within(90s));
+        CHECK(s.runbook().promotions().size() == 2);
+    }
+    SUBCASE("only the application fails") {
+        s.target("10.2.0.1:8080", saying::status(503));
+        CHECK(asks_within(5s));
+    }
+}
+
 TEST_CASE("G7: while the application passes, no page says that clients are failing") {
     for (const bool nodes_use_vpn : {false, true}) {
         ThreeLocations s;
