@@ -275,21 +275,19 @@ bool database_moves_automatically(const ServiceState& s, const ServiceContext& c
 }
 
 /// The application may only be the first target of a lost site to fail, and that loss needs no approval. So
-/// no operator is asked until the database has responded since, or has a verdict of its own.
-void await_database(Outage& o, const ServiceContext& c, EndpointIndex e, Instant since) {
-    each_database(c, e, [&](const MemberState& m) {
-        if (!looked_at(m) || m.health.works.verdict == Readiness::unready) return;
-        const bool is_failing = m.health.works.fails > 0;
-        if (!is_failing && m.health.last.begun >= since) return;
-        o.asks = o.starts;
-        if (!is_failing) o.look.push_back(m.id);
+/// no operator is asked until some node has seen the primary since. The probes of other nodes bring no turn.
+void await_primary(Outage& o, const ServiceContext& c, const SiteClaim& site, Instant since) {
+    if (site.claimed >= since) return;
+    o.asks = std::min(o.starts, c.now.mono + 1s);
+    each_database(c, site.endpoint, [&](const MemberState& m) {
+        if (looked_at(m) && m.health.last.begun < since && !m.health.failing()) o.look.push_back(m.id);
     });
 }
 
 Outage application_down(const ServiceState& s, const ServiceContext& c, const SiteClaim& site) {
     Outage o{.kind = Outage::Kind::application_down, .asks = c.now.mono};
     o.starts = *s.site.application_down + c.service.no_primary_hold;
-    if (database_moves_automatically(s, c)) await_database(o, c, site.endpoint, *s.site.application_down);
+    if (database_moves_automatically(s, c)) await_primary(o, c, site, *s.site.application_down);
     const std::string lost = partial_loss(c, site.endpoint);
     // A switch keeps this reason while it waits, and the database may fail meanwhile.
     o.what = "the application in " + c.datacenter(site.endpoint) + " is unhealthy";

@@ -102,7 +102,7 @@ TEST_CASE("L15, G6: a slow check of the database makes no second failover ask fo
                     "max_lag: 5m, interval: 20s, timeout: 10s}");
     ThreeLocations s({}, sites(2, {{"shop", service}}, with_references));
     s.kill("east");
-    s.run_until_hooks("fence east, promote west");
+    s.pager.runs(90s);
     s.revive("east");
     s.east().recover();
     s.pager.runs(5min);
@@ -110,7 +110,7 @@ TEST_CASE("L15, G6: a slow check of the database makes no second failover ask fo
     const auto asks_within = [&](Duration time) {
         for (Duration passed{}; passed < time; passed += 250ms) {
             s.pager.runs(250ms);
-            for (const char* node : {"ns1", "ns2", "ns3"})
+            for (const std::string& node : s.running())
                 if (!s.alarm(node, "approval").empty()) return true;
         }
         return false;
