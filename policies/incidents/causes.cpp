@@ -376,6 +376,12 @@ Incident& Grouping::cause_of(const Alarm& a, Standing& s) {
         if (Incident* cause = cause_in(s, site_of_cause(a, r), is_urgent(r_, a, r))) return *cause;
         if (s.database) return *s.database;
     }
+    // A service that was added during a switchover waits for the same primary as the initiator.
+    if (!r.followed && r.switched_with && is_of_class(a, alarm_class::outage)) {
+        Standing& initiator = *standing(switching(r_, r).name);
+        if (initiator.no_primary && initiator.report->followed)
+            return cause_of(*initiator.no_primary, initiator);
+    }
     Incident& i = open(IncidentKind::service, r.name + "-" + a.id, as_sentence(r.name + ": " + a.prose()),
                        a.since, a.datacenter);
     i.patient = a.id == AlarmId::not_ready;

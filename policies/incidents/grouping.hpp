@@ -24,6 +24,7 @@ class Grouping {
         std::vector<const MemberReport*> failing{};
         Incident* database = nullptr;              ///< what is wrong with its database
         Incident* troubled = nullptr;              ///< that of an alarm that may block its failover
+        const Alarm* no_primary = nullptr;         ///< its alarm of that id
         std::pair<int, Instant::duration> worst{}; ///< of its alarms: how bad, and how old
         bool state_known = false;                  ///< since when it is in its state
     };

@@ -52,8 +52,10 @@ Grouping::Grouping(Report& r) : r_(r), dead_(find_dead_sites(r)), acts_(r.overri
             for (const std::string& name : m.services)
                 if (Standing* s = standing(name)) s->failing.push_back(&m);
     std::set<std::string_view> harmed;
-    for (const Alarm& a : r.alarms)
+    for (const Alarm& a : r.alarms) {
         if (a.harms_clients) harmed.insert(a.service);
+        if (Standing* s = a.id == AlarmId::no_primary ? standing(a.service) : nullptr) s->no_primary = &a;
+    }
     for (ServiceReport& s : r.services) s.impact = impact_of(s, harmed.contains(s.name));
     for (DatacenterReport& d : r.datacenters)
         if (const auto dead = dead_.find(d.name); dead != dead_.end()) d.down = !dead->second.returns;

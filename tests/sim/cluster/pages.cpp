@@ -289,6 +289,24 @@ TEST_CASE("pages: the loss of a site that a switchover has just left is not plan
     }
 }
 
+TEST_CASE("pages: a service that is added during a slow switchover belongs to its page") {
+    const std::string added = sites(2, {{"shop", with_rejoin}, {"billing", with_rejoin}}, with_references);
+    for (const auto before_reload : {1s, 3s, 8s}) {
+        CAPTURE(before_reload.count());
+        OnCallCluster c(shop_alone());
+        c.story.runbook().verifies = true;
+        c.story.runbook().programs[fairway::Hook::Step::promote].takes = 29s;
+        REQUIRE(c.story.command("ns2", fairway::policies::Move{"shop.gtm.example.com", "west"}).accepted);
+        while (c.story.runbook().text() != "fence east, promote west" && c.story.now() < 3min)
+            c.pager.runs(250ms);
+        c.pager.runs(before_reload);
+        for (const Stands& node : paging_nodes) c.story.reload(node.node, added);
+        c.pager.runs(3min);
+        INFO(c.pager.log());
+        CHECK(c.pages() == "page alarm-no_primary, resolved alarm-no_primary");
+    }
+}
+
 TEST_CASE("pages: a second failure neither resolves the lag of a standby nor repeats an outdated one") {
     OnCallCluster c(shop_alone());
     auto& world = c.story.world();
