@@ -16,8 +16,14 @@ LOW_PRIORITY = ["sh", "-c", '{ echo 19 > /proc/self/autogroup; } 2>/dev/null; ex
 OWN_NETWORK = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
 
 
-def can_isolate() -> bool:
-    return subprocess.run([*OWN_NETWORK, "true"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).returncode == 0
+def tmpdir_in_memory(mount_point: str) -> list[str]:
+    """Runs the command that follows with a tmpfs as its TMPDIR. No other command sees it, and it is freed with its last process."""
+    return ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs tmpfs "$0" && TMPDIR=$0 exec "$@"', mount_point]
+
+
+def can_isolate(mount_point: str) -> bool:
+    command = [*OWN_NETWORK, *tmpdir_in_memory(mount_point), "true"]
+    return subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).returncode == 0
 
 
 class Child:

@@ -11,7 +11,7 @@ import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from lab import Lab, check, equal, story, tell, wait_until  # noqa: E402
+from lab import Lab, check, equal, needs_namespaces, story, tell, wait_until  # noqa: E402
 from runner.records import Record, parse  # noqa: E402
 from runner.release import batches  # noqa: E402
 from runner.table import ROOT, for_release, read_table  # noqa: E402
@@ -217,6 +217,18 @@ def _(lab: Lab) -> None:
     log = repository.records("a")[0].note.rpartition("(")[2].rstrip(")")
     equal((repository.root / log).read_text(), "FAILED  the first story\n", "the log")
     equal([repository.records(name)[0].cpu for name in "ab"], [0, 1], "CPU seconds")
+
+
+@story("a program of the first two tiers has its temporary files in memory, and one of the gate has them on the disk")
+def _(lab: Lab) -> None:
+    needs_namespaces()
+    repository = Repository(lab, "quick", "full", "gate")
+    rows = (f"{tier} {tier} - 1 1 alone - sh -c '. tests/integration/{tier}.py;'\n" for tier in ("quick", "full", "gate"))
+    repository.write("tests/programs.table", "".join(rows))
+    repository.behave(**{tier: 'findmnt -no FSTYPE --mountpoint "$TMPDIR" >> .cache/started; mktemp' for tier in ("quick", "full", "gate")})
+    temporary = pathlib.Path(tempfile.mkdtemp(dir=lab.directory))
+    repository.run("--only quick,full,gate", 0, "quick tmpfs full tmpfs gate", TMPDIR=str(temporary))
+    equal(len(list(temporary.iterdir())), 1, "files that are left on the disk")
 
 
 @story("after a correction the search repeats only a failure, with its seed")

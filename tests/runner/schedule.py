@@ -4,13 +4,14 @@ import os
 import re
 import shlex
 import sys
+import tempfile
 import time
 from collections.abc import Callable
 
 from lab.world import PATIENCE
 
 from .builds import PACKAGE, Step, directory_of, needs_of, steps_for
-from .processes import LOW_PRIORITY, OWN_NETWORK, Child, can_isolate
+from .processes import LOW_PRIORITY, OWN_NETWORK, Child, can_isolate, tmpdir_in_memory
 from .results import Phase, Result, failures_in, first_failing_line, judge, minutes
 from .severity import severe_failure
 from .table import ROOT, Program
@@ -19,6 +20,8 @@ CORES = len(os.sched_getaffinity(0))
 # The labs' cores in the table are averages, and the rest of the machine is for their peaks. Lower this if the stalls that a run prints grow.
 LAB_CORES = 0.75 * CORES
 PHASES = ("computing", "labs", "alone")
+# Their labs run beside the compiler, whose output can delay an fsync for so long that fairwayd reports its disk as failed.
+TIERS_IN_MEMORY = ("quick", "full")
 STEP_LIMIT = 7200  # seconds
 SANITIZER_OPTIONS = {
     "ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1:allow_addr2line=1",
@@ -71,6 +74,7 @@ class Schedule:
         self._done: set[str] = set()
         self._broken: set[str] = set()
         self._isolated = False
+        self._mount_point = tempfile.TemporaryDirectory(prefix="")  # short, because the path of a socket has at most 107 bytes
         self._said = time.monotonic()
 
     def run(self, in_phases: bool = False, has_time: Callable[[], bool] = lambda: True) -> None:
@@ -90,6 +94,7 @@ class Schedule:
         finally:
             for child in self._running:
                 child.stop()
+            self._mount_point.cleanup()
 
     def _is_building(self) -> bool:
         return bool(self._steps) or any(isinstance(job, Step) for job in self._running.values())
@@ -127,10 +132,15 @@ class Schedule:
 
     def _start(self, program: Program) -> Child:
         limit = (100 + 3 * program.seconds) * PATIENCE
-        command = (OWN_NETWORK if self._isolated and "online" not in program.flags else []) + command_of(program)
+        command = self._isolation_of(program) + command_of(program)
         if "cpu" in program.flags:  # its wall time depends on what runs beside it, so the limit applies to the CPU time of each process
             return Child(program.label, [*LOW_PRIORITY, "prlimit", f"--cpu={limit:.0f}", *command], STEP_LIMIT, environment_of(program))
         return Child(program.label, command, limit, environment_of(program))
+
+    def _isolation_of(self, program: Program) -> list[str]:
+        if not self._isolated or "online" in program.flags:
+            return []
+        return OWN_NETWORK + (tmpdir_in_memory(self._mount_point.name) if program.tier in TIERS_IN_MEMORY else [])
 
     def _has_room(self, program: Program) -> bool:
         if "alone" in program.flags and self._is_building():
@@ -145,7 +155,7 @@ class Schedule:
             child.keep_log()
             self._show(child, [line for line in child.output().splitlines() if re.search("error:|FAILED|ERROR", line)][:20])
         elif step.name == "packages":
-            self._isolated = can_isolate()
+            self._isolated = can_isolate(self._mount_point.name)
             if not self._isolated:
                 self._say(f"No network namespaces here: {CORES} programs run at a time.")
 
