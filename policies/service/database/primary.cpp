@@ -192,7 +192,9 @@ void judge_partial_failure(FollowedSiteHealth& d, const ServiceState& s, const S
     const EndpointIndex e = site.endpoint;
     const bool expected =
         (c.service.has_cold_standbys() && s.endpoints[e].cold_start.pending) || is_stopped_by_switch(s, c);
-    d.partial_failure = site.fresh && !expected && application_fails(c, e);
+    // With a slow check, the claim of a lost site is unconfirmed for some time before `no_primary` begins.
+    const bool has_primary = s.site_faults.partial_failure ? !site.ended() : site.fresh;
+    d.partial_failure = has_primary && !expected && application_fails(c, e);
 }
 
 /// The followed site's database answers, but only about us: its role grows old (L1a). One such answer is no

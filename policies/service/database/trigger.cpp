@@ -274,7 +274,7 @@ bool database_moves_automatically(const ServiceState& s, const ServiceContext& c
            });
 }
 
-/// The application may only be the first target of a lost site to fail, and that loss needs no approval. So
+/// The application may be just the first target of a lost site to fail, and that loss needs no approval. So
 /// no operator is asked until some node has seen the primary since. The probes of other nodes bring no turn.
 void await_primary(Outage& o, const ServiceContext& c, const SiteClaim& site, Instant since) {
     if (site.claimed >= since) return;

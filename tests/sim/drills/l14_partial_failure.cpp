@@ -18,6 +18,22 @@ TEST_CASE("L14: the application is down where the primary is: critical at once, 
     CHECK(s.runbook().runs().empty());
 }
 
+TEST_CASE("L14: a lost site is not shown as serving while its slow database check has not failed yet") {
+    const std::string service = "policy: {type: active_passive, follow: primary}\napplication: web\n"
+                                "stateful: {name: slow, type: postgres, port: 5432, user: fairway, "
+                                "dbname: postgres, interval: 10s, timeout: 10s}\n";
+    for (auto phase = 0s; phase < 10s; phase += 2s) {
+        Drill s{sites(2, {{"shop", service}})};
+        s.runs(1min + phase);
+        s.kill("east");
+        s.runs(10s);
+        for (int second = 0; second < 120 && !s.alarm("no_primary"); ++second, s.runs(1s))
+            REQUIRE(s.report("shop").state == fairway::policies::ServiceStatus::partial_failure);
+        CHECK(s.alarm("no_primary"));
+        CHECK_FALSE(s.alarm("partial_failure"));
+    }
+}
+
 TEST_CASE("L14: where failover is automatic and the fence required, the runbook moves it") {
     Drill s{sites(2, {{"shop", automatic}})};
     s.runs(1min);
