@@ -6,6 +6,7 @@
 #include <ares.h>
 
 #include <algorithm>
+#include <climits>
 #include <cstring>
 #include <mutex>
 #include <netinet/in.h>
