@@ -193,7 +193,9 @@ void judge_partial_failure(FollowedSiteHealth& d, const ServiceState& s, const S
     const bool expected =
         (c.service.has_cold_standbys() && s.endpoints[e].cold_start.pending) || is_stopped_by_switch(s, c);
     // With a slow check, the claim of a lost site is unconfirmed for some time before `no_primary` begins.
-    const bool has_primary = s.site_faults.partial_failure ? !site.ended() : site.fresh;
+    // The alarm lasts through that time, also if the previous process has raised it.
+    const bool may_last = s.site_faults.partial_failure || site.claimed < s.born;
+    const bool has_primary = site.fresh || (site.unconfirmed && may_last);
     d.partial_failure = has_primary && !expected && application_fails(c, e);
 }
 

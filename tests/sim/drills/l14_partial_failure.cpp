@@ -22,11 +22,18 @@ TEST_CASE("L14: a lost site is not shown as serving while its slow database chec
     const std::string service = "policy: {type: active_passive, follow: primary}\napplication: web\n"
                                 "stateful: {name: slow, type: postgres, port: 5432, user: fairway, "
                                 "dbname: postgres, interval: 10s, timeout: 10s}\n";
+    bool restarts = false;
+    SUBCASE("Fairway keeps running") {}
+    SUBCASE("Fairway restarts") { restarts = true; }
     for (auto phase = 0s; phase < 10s; phase += 2s) {
         Drill s{sites(2, {{"shop", service}})};
         s.runs(1min + phase);
         s.kill("east");
         s.runs(10s);
+        if (restarts) {
+            s.restart();
+            s.runs(1s);
+        }
         for (int second = 0; second < 120 && !s.alarm("no_primary"); ++second, s.runs(1s))
             REQUIRE(s.report("shop").state == fairway::policies::ServiceStatus::partial_failure);
         CHECK(s.alarm("no_primary"));
