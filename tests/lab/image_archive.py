@@ -12,7 +12,9 @@ from .world import run
 
 def write_images(archive: pathlib.Path, programs: dict[str, pathlib.Path], entrypoints: dict[str, list[str]]) -> None:
     """Writes the format of `docker save`, with an image for each name in `entrypoints`. All have `programs`, whose keys are their paths."""
-    libraries = {path: pathlib.Path(path) for path in re.findall(r"(/\S+) \(0x", run("ldd", *programs.values()))}
+    # The loader needs its cache for libraries outside its default directories, such as the runtime of GCC 16.
+    paths = ["/etc/ld.so.cache", *re.findall(r"(/\S+) \(0x", run("ldd", *programs.values()))]
+    libraries = {path: pathlib.Path(path) for path in paths}
     layer = _tar({path: file.read_bytes() for path, file in (programs | libraries).items()})
     common = {"os": "linux", "architecture": run("dpkg", "--print-architecture").strip(),
               "rootfs": {"type": "layers", "diff_ids": [f"sha256:{hashlib.sha256(layer).hexdigest()}"]}}
