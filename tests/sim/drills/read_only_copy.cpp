@@ -102,16 +102,16 @@ TEST_CASE("L20: without any primary a standby is served after 10 s, with an alar
 
 TEST_CASE(
     "L14: a served standby is critical while the primary is elsewhere, unless the check accepts any role") {
-    for (const bool any_role : {false, true}) {
+    for (const bool accepts_any : {false, true}) {
         std::string yaml = by_order("east, west");
-        if (any_role) yaml.insert(yaml.find("max_lag: 10s"), "role: any, ");
+        if (accepts_any) yaml.insert(yaml.find("max_lag: 10s"), "role: any, ");
         Drill s{yaml};
         s.runs(1min);
         s.database("east").steps_down();
         s.database("west").promote();
         s.runs(20s);
         CHECK(s.answers("shop") == "east");
-        CHECK((severity_of(s, "only_standbys") == policies::Severity::critical) == !any_role);
+        CHECK((severity_of(s, "only_standbys") == policies::Severity::critical) == !accepts_any);
     }
 }
 
