@@ -8,7 +8,8 @@
 namespace fairway::daemon {
 namespace {
 
-/// It outlasts an election in etcd after a member has stopped responding.
+/// It outlasts an election in etcd after a member has stopped responding. It begins anew when the copy
+/// changes, because that proves that writes are being stored.
 constexpr auto team_outage_patience = 6s;
 /// For the turns of the other writers, on this node and on others.
 constexpr auto team_turn_patience = 30s;
@@ -99,6 +100,7 @@ void TeamReplica::adopt(const TeamDocumentPtr& document, bool is_saved) {
     update([&](State& s) {
         before = std::exchange(s.document, document);
         s.view.own = document->version;
+        s.adopted_at = Clock::now();
         s.is_saved = is_saved;
         s.in_sync = true;
     });
@@ -228,8 +230,11 @@ TeamReplica::Written TeamReplica::write(const TeamDocument::Origin& origin, cons
             why = base.problem;
         }
         const bool is_outage = !base.problem.empty() || !uncertain.empty();
-        const bool may_end = parts_.etcd.is_used() && !state().is_paused;
-        if (!may_end || Clock::now() - begun > (is_outage ? team_outage_patience : team_turn_patience)) break;
+        const State now = state();
+        const bool may_end = parts_.etcd.is_used() && !now.is_paused;
+        const bool has_stalled =
+            is_outage && Clock::now() - std::max(begun, now.adopted_at) > team_outage_patience;
+        if (!may_end || has_stalled || Clock::now() - begun > team_turn_patience) break;
         std::this_thread::sleep_for(std::chrono::milliseconds(random_number() % (is_outage ? 100 : 10)));
     }
     return {.why = uncertain.empty() ? why : why + ". The write may have been stored"};

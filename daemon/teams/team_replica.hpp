@@ -16,6 +16,8 @@ namespace fairway::daemon {
 
 class TeamReplica {
   public:
+    using Clock = std::chrono::steady_clock;
+
     struct Parts {
         TeamEtcd& etcd;
         const TeamFiles& files;
@@ -29,6 +31,7 @@ class TeamReplica {
     struct State {
         TeamDocumentPtr document{}; ///< null: there is no copy
         policies::CopyView view{};
+        Clock::time_point adopted_at{};
         bool in_sync = false;  ///< etcd had the same at the last comparison
         bool is_saved = false; ///< the disk has `document`
         bool is_paused = false;
@@ -66,8 +69,6 @@ class TeamReplica {
     std::set<std::string> await_served(std::uint64_t generation);
 
   private:
-    using Clock = std::chrono::steady_clock;
-
     TeamEtcd::Stored compare();
     TeamEtcd::Stored compare_with_etcd();
     TeamEtcd::Stored writable_base();
