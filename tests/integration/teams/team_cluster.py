@@ -4,10 +4,13 @@
 from __future__ import annotations
 
 import concurrent.futures
+import json
 import shutil
+import time
 
 from team_world import CLUSTER, EAST, NODES, SHOP, TEAMS, Denials, ThreeServers, address_record, isolate, service
 from world import ZONE, Lab, check, equal, story, tell, wait_until
+from lab.relay import Relay
 from lab.world import run
 
 WWW, COUNTER, POOL = (f"{label}.{SHOP}" for label in ("www", "counter", "pool"))
@@ -83,6 +86,26 @@ def _(world: World) -> None:
     for node in NODES:
         equal(world.api(node).get(COUNTER).json, {"records": ["60 TXT 20"]}, f"the counter at {node}")
         equal(len(world.api(node).request("GET", "/v1/names").json["addresses"][POOL]), 20, f"the registered addresses at {node}")
+    world.check_all_kept()
+
+
+@story("a node that is far from etcd waits for its turn while another one keeps writing")
+def _(world: World) -> None:
+    far, member = world.nodes["ns1"], world.etcd.members[0]
+    endpoints, route = far.words["etcd"], Relay((member.address, member.port), delay=0.3)
+    far.configure(CLUSTER + TEAMS, etcd=json.dumps([route.url])).reload()
+    name = world.write("ns1", "far", watched=False)
+    with concurrent.futures.ThreadPoolExecutor(20) as pool:
+        writes = []
+        for number in range(40):  # For 8 s, because a write gives up after 6 s of an outage.
+            writes.append(pool.submit(world.api("ns2").put, f"busy.{SHOP}", {"records": [f"60 TXT {number}"]}))
+            if number == 2:
+                writes.append(pool.submit(world.api("ns1").delete, name))
+            time.sleep(0.2)
+    del world.acknowledged[name]
+    far.configure(CLUSTER + TEAMS, etcd=endpoints).reload()
+    for write in writes:
+        write.result().expect()
     world.check_all_kept()
 
 

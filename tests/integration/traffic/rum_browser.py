@@ -1,17 +1,13 @@
 #!/usr/bin/env python3
 """The shipped browser script and nginx snippets, unchanged, from Chromium to the daemon's answer."""
 
-import contextlib
 import re
 import shutil
-import socket
-import socketserver
-import threading
-import time
 from urllib.parse import parse_qsl
 
 from world import HEAD, ROOT, Fairwayd, check, equal, story, tell, wait_until
 from lab.chromium import Chromium
+from lab.relay import Relay
 from lab.world import PATIENCE, Lab, Process, accepts, needs_namespaces
 
 RUM = ROOT / "packaging/examples/rum"
@@ -56,32 +52,6 @@ services:
 """
 
 
-class Relay(socketserver.ThreadingTCPServer):
-    """Passes connections to nginx from the address `source`, and delays each request. It drops requests if `delay` is None."""
-
-    daemon_threads = True
-
-    def __init__(self, world: "World", delay: float | None = 0, source: str = "127.0.0.1") -> None:
-        super().__init__((world.nginx[0], 0), socketserver.BaseRequestHandler)
-        self.target, self.delay, self.source = world.nginx, delay, source
-        self.url = f"http://{world.nginx[0]}:{self.server_address[1]}"
-        self.requests: list[tuple[int, bytes]] = []  # with the browser's port
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def finish_request(self, browser: socket.socket, peer: tuple[str, int]) -> None:
-        def respond() -> None:
-            with contextlib.suppress(OSError):
-                while data := nginx.recv(65536):
-                    browser.sendall(data)
-        with contextlib.suppress(OSError), socket.create_connection(self.target, source_address=(self.source, 0)) as nginx:
-            threading.Thread(target=respond, daemon=True).start()
-            while data := browser.recv(65536):
-                self.requests.append((peer[1], data))
-                if self.delay is not None:
-                    time.sleep(self.delay)
-                    nginx.sendall(data)
-
-
 class World:
     def __init__(self, lab: Lab) -> None:
         needs_namespaces()
@@ -102,7 +72,7 @@ class World:
         (self.home / "page.html").write_text(
             f"<!doctype html><script>document.cookie = 'session=1'; {before}</script>"
             "<script async src='/fairway-rum.js' " + " ".join(f'data-{key}="{value}"' for key, value in attributes.items()) + "></script>")
-        self.browser.go(Relay(self, source=source).url + "/page.html")
+        self.browser.go(Relay(self.nginx, source=source).url + "/page.html")
 
     def visit(self, sites: dict[str, str], source: str = "127.0.0.1", before: str = "", **data: object) -> dict[str, float]:
         """Returns the times that nginx has logged."""
@@ -120,7 +90,7 @@ def ping(relay: Relay) -> str:
 @story("a visit times each site on a warm connection, without cookies or a referrer", stop=True)
 def _(world: World) -> None:
     for network in range(3):
-        east, west = Relay(world, DELAY), Relay(world)
+        east, west = Relay(world.nginx, DELAY), Relay(world.nginx)
         times = world.visit({"east": ping(east), "west": ping(west)}, f"127.0.{network + 1}.9", "performance.setResourceTimingBufferSize(0)")
         equal(set(times), {"east", "west"}, "the measured sites")
         check(times["east"] >= 1000 * DELAY - 1, f"the delay is missing from {times}")
@@ -147,14 +117,14 @@ def _(world: World) -> None:
 
 @story("a site that hangs, fails or hides its timing is left out")
 def _(world: World) -> None:
-    good = Relay(world)
-    sites = {"east": ping(good), "west": ping(good), "hangs": ping(Relay(world, None)), "broken": good.url + "/broken", "untimed": good.url + "/untimed"}
+    good = Relay(world.nginx)
+    sites = {"east": ping(good), "west": ping(good), "hangs": ping(Relay(world.nginx, None)), "broken": good.url + "/broken", "untimed": good.url + "/untimed"}
     equal(set(world.visit(sites, timeout=1500 * PATIENCE)), {"east", "west"}, "the measured sites")
 
 
 @story("nothing is sent from a hidden tab, outside the sample, or with a report URL on another origin")
 def _(world: World) -> None:
-    relay = Relay(world)
+    relay = Relay(world.nginx)
     sites = {"east": ping(relay), "west": ping(relay)}
     count = "window.sent = 0; window.fetch = () => { ++sent; return new Promise(() => {}); };"
     hide = "Object.defineProperty(document, 'hidden', {value: true});"
