@@ -210,12 +210,17 @@ def cost(lab, targets, interval, servers, seconds=20):
         server.stop()
 
 
-def costs(lab):
+def tls_targets(lab: Lab) -> str:
+    """Starts the HTTPS server of all targets, and returns the keys of its check."""
     authority(lab.directory)
     issue(lab.directory, "web", f"subjectAltName=DNS:{HOST}")
     Web(lab, "tls", ["127.0.0.1"], f"listen {TLS_PORT} ssl backlog=4096; ssl_protocols TLSv1.3; ssl_ecdh_curve X25519; "
         f"ssl_certificate {lab.directory}/web.pem; ssl_certificate_key {lab.directory}/web.key;")
-    https = f"type: https, port: {TLS_PORT}, path: /NAME, host: {HOST}, tls: {{ca: {lab.directory}/ca.pem}}"
+    return f"type: https, port: {TLS_PORT}, path: /NAME, host: {HOST}, tls: {{ca: {lab.directory}/ca.pem}}"
+
+
+def costs(lab):
+    https = tls_targets(lab)
     print("\n| server and check | targets | interval | µs of CPU time per probe | MiB |\n|---|---|---|---|---|")
     quiet = "timeout: 2s, hold_down: 0s"
     cost(lab, 1000, 2, {"Fairway, HTTP": fairway(lab, "c-new", 250, quiet),

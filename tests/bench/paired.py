@@ -19,7 +19,6 @@ from collections.abc import Iterator
 import front
 import health
 from lab import Fairwayd, Lab
-from lab.pki import authority, issue
 
 MAX_RATIO = 1.05
 PROBE_SECONDS = 4  # two intervals
@@ -52,10 +51,10 @@ def answers(lab: Lab, options: argparse.Namespace) -> Figures:
 
 def probes(lab: Lab, options: argparse.Namespace) -> Figures:
     health.Web(lab, "targets", [address for n in range(250) for address in health.pool(n)])
-    authority(lab.directory)
-    issue(lab.directory, "web", f"subjectAltName=DNS:{health.HOST}")
+    https = health.tls_targets(lab)
     http = f"type: http, port: {health.PORT}, path: /NAME"
-    for figure, names, kind in (("HTTP", 250, http), ("HTTP-reuse", 250, f"{http}, reuse: true"), ("PostgreSQL", 2, health.database(lab))):
+    for figure, names, kind in (("HTTP", 250, http), ("HTTP-reuse", 250, f"{http}, reuse: true"), ("HTTPS", 15, https),
+                                ("PostgreSQL", 2, health.database(lab))):
         # One daemon can cost some per cent more than another of the same build, for as long as it runs. So each build gets several, in both orders.
         daemons: dict[str, list[Fairwayd]] = {"new": [], "old": []}
         for turn in range(DAEMONS):
