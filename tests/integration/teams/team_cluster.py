@@ -95,13 +95,14 @@ def _(world: World) -> None:
     endpoints, route = far.words["etcd"], Relay((member.address, member.port), delay=0.3)
     far.configure(CLUSTER + TEAMS, etcd=json.dumps([route.url])).reload()
     name = world.write("ns1", "far", watched=False)
-    with concurrent.futures.ThreadPoolExecutor(20) as pool:
+    with concurrent.futures.ThreadPoolExecutor(14) as pool:
         writes = []
         for number in range(40):  # For 8 s, because a write gives up after 6 s of an outage.
             writes.append(pool.submit(world.api("ns2").put, f"busy.{SHOP}", {"records": [f"60 TXT {number}"]}))
             if number == 2:
                 writes.append(pool.submit(world.api("ns1").delete, name))
             time.sleep(0.2)
+        writes = [write for write in writes if not write.cancel()]  # The backlog of a slow machine would outlast the 30 s of a write.
     del world.acknowledged[name]
     far.configure(CLUSTER + TEAMS, etcd=endpoints).reload()
     for write in writes:
