@@ -210,6 +210,12 @@ std::optional<TeamReplica::Written> TeamReplica::attempt(const TeamEtcd::Stored&
 TeamReplica::Written TeamReplica::write(const TeamDocument::Origin& origin, const Edit& edit) {
     const auto begun = Clock::now();
     const std::unique_lock turn(turn_, team_turn_patience);
+    const auto has_stalled = [&] {
+        return Clock::now() - std::max(begun, state().adopted_at) > team_outage_patience;
+    };
+    // Otherwise each waiting write would add its own timeout for an etcd that does not respond.
+    if (const State now = state(); !now.sync_problem.empty() && has_stalled())
+        return {.why = now.sync_problem};
     // These may have been stored. At most one has, because each replaces the version that was read before it.
     std::vector<TeamDocumentPtr> uncertain;
     std::string why = "too many writes of the team are waiting";
@@ -230,11 +236,8 @@ TeamReplica::Written TeamReplica::write(const TeamDocument::Origin& origin, cons
             why = base.problem;
         }
         const bool is_outage = !base.problem.empty() || !uncertain.empty();
-        const State now = state();
-        const bool may_end = parts_.etcd.is_used() && !now.is_paused;
-        const bool has_stalled =
-            is_outage && Clock::now() - std::max(begun, now.adopted_at) > team_outage_patience;
-        if (!may_end || has_stalled || Clock::now() - begun > team_turn_patience) break;
+        const bool may_end = parts_.etcd.is_used() && !state().is_paused;
+        if (!may_end || (is_outage && has_stalled()) || Clock::now() - begun > team_turn_patience) break;
         std::this_thread::sleep_for(std::chrono::milliseconds(random_number() % (is_outage ? 100 : 10)));
     }
     return {.why = uncertain.empty() ? why : why + ". The write may have been stored"};

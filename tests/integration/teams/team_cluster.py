@@ -125,6 +125,18 @@ def _(world: World) -> None:
     world.check_all_kept()
 
 
+@story("the writes that wait for a frozen etcd are all refused with that cause")
+def _(world: World) -> None:
+    for member in world.etcd.members:
+        member.process.freeze()
+    with concurrent.futures.ThreadPoolExecutor(10) as pool:
+        replies = list(pool.map(lambda number: world.api("ns1").put(f"frozen-{number}.{SHOP}", address_record(EAST)), range(10)))
+    for member in world.etcd.members:
+        member.process.thaw()
+    world.write("ns1", "thawed")
+    equal([reply.text for reply in replies if reply.status != 503 or "etcd" not in reply.text], [], "the other responses")
+
+
 @story("without etcd, answers and reads go on, and nodes with an old copy or none deny no name")
 def _(world: World) -> None:
     world.nodes["ns2"].stop()
