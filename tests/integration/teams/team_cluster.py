@@ -135,6 +135,7 @@ def _(world: World) -> None:
         member.process.thaw()
     world.write("ns1", "thawed")
     equal([reply.text for reply in replies if reply.status != 503 or "etcd" not in reply.text], [], "the other responses")
+    world.check_all_kept()
 
 
 @story("without etcd, answers and reads go on, and nodes with an old copy or none deny no name")
