@@ -13,6 +13,7 @@ import sys
 import tempfile
 from collections.abc import Iterator
 
+from .story import FAILED_LOGS
 from .world import Skip, needs_namespaces, run, wait_until
 
 SCRATCH = "CONFINED_SCRATCH"  # the variable that names the confined test's directory
@@ -70,6 +71,8 @@ def protect_machine() -> None:
         file.write_text(f"{value}\n")
         run("mount", "--bind", "-o", "ro", file, f"/proc/sys/{name}")
     run("mount", "--bind", "/dev/null", "/dev/kmsg")
+    FAILED_LOGS.mkdir(parents=True, exist_ok=True)
+    run("mount", "--bind", FAILED_LOGS, FAILED_LOGS)  # stays writable
     for directory in ("/proc/sys", "/"):
         run("mount", "-o", "remount,bind,ro", directory)
 

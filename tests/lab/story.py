@@ -21,6 +21,7 @@ import traceback
 
 from .world import ROOT, Failure, Lab, Skip
 
+FAILED_LOGS = ROOT / ".cache" / "logs" / "failed"
 _stories = []
 
 
@@ -119,9 +120,8 @@ def tell(setup=None):
 
 def _keep_logs(lab):
     """Copies the logs of all its processes, which end with the lab, and returns their new folder."""
-    parent = ROOT / ".cache" / "logs" / "failed"
-    parent.mkdir(parents=True, exist_ok=True)
-    folder = tempfile.mkdtemp(prefix=f"{pathlib.Path(sys.argv[0]).stem}.{time.strftime('%Y%m%dT%H%M%S', time.gmtime())}.", dir=parent)
+    FAILED_LOGS.mkdir(parents=True, exist_ok=True)
+    folder = tempfile.mkdtemp(prefix=f"{pathlib.Path(sys.argv[0]).stem}.{time.strftime('%Y%m%dT%H%M%S', time.gmtime())}.", dir=FAILED_LOGS)
     for log in lab.directory.glob("*.log"):
         shutil.copy(log, folder)
     return folder
