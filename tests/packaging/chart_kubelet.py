@@ -162,11 +162,15 @@ def _(world: World) -> None:
 def _(world: World) -> None:
     world.ctl("drain west --reason upgrade")
     command, = world.page.commands("Install a new version")
+    old_pod = world.get("pods/ns1-fairway-0")["status"]["podIP"]
     world.shell(command.removesuffix(" --wait"))
     world.wait("the pod is terminating", lambda: "deletionTimestamp" in world.get("pods/ns1-fairway-0")["metadata"])
     stays({EAST}, 10)
     world.shell(command)
     equal(world.get("pods/ns1-fairway-0")["spec"]["containers"][0]["image"], f"{IMAGE}:VERSION", "the image")
+    # kube-proxy deletes these flows after it has changed its rules. Until then, a query that reuses a port goes to the old pod.
+    flows = pathlib.Path("/proc/net/nf_conntrack")
+    world.wait("no flow leads to the old pod", lambda: not re.search(f" udp .* src={old_pod} dst={CLIENT} ", flows.read_text()))
     world.wait("the new pod answers", answers)
     stays({EAST}, 3)
     world.ctl("undrain west")
