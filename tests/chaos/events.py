@@ -93,7 +93,10 @@ class Events:
         processes.kill(site, *self.store.programs)
         self.store.restore(site, self.primary())
         self.power.end(fault)
-        self.server.command("rejoin", "shop")
+        for _ in range(15):  # a switch that waits without a hook refuses it
+            if "cannot run now" not in self.server.command("rejoin", "shop").last_line:
+                break
+            time.sleep(4)
 
     def _lose_uplink(self, event: Event, standby: str) -> None:
         """Each link is a fault of its own. A lone name server belongs to the standby's datacenter meanwhile, and reaches no other site."""
