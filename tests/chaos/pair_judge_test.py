@@ -87,6 +87,14 @@ def _(lab: Lab) -> None:
     split().answers("ns1", "", 17, 50).answers("ns1", "east", 40, 40.5).is_found("G4", "it names the old primary when that boots")
     booted().answers("ns1", "", 18, 20).is_found("", "it starts with SERVFAIL")
     booted().answers("ns1", "east", 18, 18.5).is_found("G4", "it starts with its old answer, right after the promotion")
+
+    def restarted(start: float, kind: str = "kill") -> PairCase:
+        return split().answers("ns1", "east", 17, 22).answers("ns1", "", 22, 50).down("ns1", start, 18, kind)
+    restarted(17).is_found("", "its process restarts quickly, and keeps its answer as long as one that has run all along")
+    restarted(17).answers("ns1", "east", 22, 30).is_found("G4", "it keeps that answer for longer")
+    restarted(17).answers("ns1", "", 16, 17).is_found("G4", "it had abstained before the restart")
+    restarted(14).is_found("G4", "the restart takes 4 s")
+    restarted(17, "node_power").is_found("G4", "its machine restarts")
     stray = failing().fault("power", "east", 10, 20).fault("cut_off", "east", 15, 20).fails_over()
     stray.writes("east", 30, 31, "east").is_found("", "the old primary boots, and its local writer writes")
     stray.writes("east", 30, 31).is_found("G4", "the client writes there too")

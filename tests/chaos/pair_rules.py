@@ -5,12 +5,13 @@ import math
 from collections.abc import Iterator
 
 from .answer_rules import end_of_freeze
-from .history import History, Sample
+from .history import Fault, History, Sample
 from .pair_faults import episodes, is_survivor, node_in
 from .promotions import RECOVERY, Promotion, last_switch_ended, rejoined_at
 from .violation import NODE_DOWN, SLACK, Violation
 
 LIVING = 2.0  # a node counts as living for so long after a response
+QUICK_RESTART = 3.0  # the manual lets a process keep its answers across a restart of this length
 
 
 def violations(history: History, promotions: list[Promotion]) -> list[Violation]:
@@ -28,6 +29,12 @@ def hooks_run_in_target(history: History) -> Iterator[Violation]:
             yield Violation("G3", run.start, f"the hook {run.name} ran for {run.source}>{run.target}, although that node is not in {run.target}")
 
 
+def _keeps_answer(restart: Fault, samples: list[Sample], site: str) -> bool:
+    """Its clients cannot tell this node from one that has run all along."""
+    before = max((s for s in samples if s.answered < restart.start), key=lambda s: s.answered, default=None)
+    return restart.kind in ("stop", "kill") and restart.end - restart.start <= QUICK_RESTART and before is not None and before.site == site
+
+
 def replaced_primary_is_not_named(history: History, promotions: list[Promotion]) -> Iterator[Violation]:
     """Also by a node that is cut off, and from the first answer after a start. One that has run all along has the time to detect the fence."""
     for p in promotions:
@@ -36,9 +43,11 @@ def replaced_primary_is_not_named(history: History, promotions: list[Promotion])
         thawed = end_of_freeze(history, promoted)
         due = max(p.run.end, thawed) + history.timing.detection + SLACK
         for node in history.machines:
-            samples = sorted((s for s in history.samples if (s.node, s.service) == (node, "shop") and p.run.start < s.asked and s.answered < until), key=lambda s: s.asked)
+            own = [s for s in history.samples if (s.node, s.service) == (node, "shop")]
+            samples = sorted((s for s in own if p.run.start < s.asked and s.answered < until), key=lambda s: s.asked)
             moved = next((s.answered for s in samples if s.site == p.new), math.inf)
-            started = min((f.end for f in history.faults if f.kind in NODE_DOWN and f.machine == node and f.end > max(promoted, thawed)), default=math.inf)
+            started = min((f.end for f in history.faults if f.kind in NODE_DOWN and f.machine == node and f.end > max(promoted, thawed)
+                           and not _keeps_answer(f, own, p.old)), default=math.inf)
             if wrong := next((s for s in samples if s.site == p.old and s.answered > min(due, moved, started)), None):
                 yield Violation("G4", wrong.asked, f"{node} named {p.old}, which {p.new} had replaced and which had not rejoined")
 
