@@ -163,14 +163,17 @@ def _(world: World) -> None:
     world.ctl("drain west --reason upgrade")
     command, = world.page.commands("Install a new version")
     old_pod = world.get("pods/ns1-fairway-0")["status"]["podIP"]
+
+    def has_old_flows() -> bool:
+        return bool(re.search(f" udp .* src={old_pod} dst={CLIENT} ", pathlib.Path("/proc/net/nf_conntrack").read_text()))
     world.shell(command.removesuffix(" --wait"))
     world.wait("the pod is terminating", lambda: "deletionTimestamp" in world.get("pods/ns1-fairway-0")["metadata"])
     stays({EAST}, 10)
+    check(has_old_flows(), "the kernel tracks the queries to the old pod")
     world.shell(command)
     equal(world.get("pods/ns1-fairway-0")["spec"]["containers"][0]["image"], f"{IMAGE}:VERSION", "the image")
     # kube-proxy deletes these flows after it has changed its rules. Until then, a query that reuses a port goes to the old pod.
-    flows = pathlib.Path("/proc/net/nf_conntrack")
-    world.wait("no flow leads to the old pod", lambda: not re.search(f" udp .* src={old_pod} dst={CLIENT} ", flows.read_text()))
+    world.wait("no flow leads to the old pod", lambda: not has_old_flows())
     world.wait("the new pod answers", answers)
     stays({EAST}, 3)
     world.ctl("undrain west")
