@@ -36,7 +36,10 @@ def _keeps_answer(restart: Fault, samples: list[Sample], site: str) -> bool:
 
 
 def replaced_primary_is_not_named(history: History, promotions: list[Promotion]) -> Iterator[Violation]:
-    """Also by a node that is cut off, and from the first answer after a start. One that has run all along has the time to detect the fence."""
+    """Also by a node that is cut off, and from the first answer after a start.
+
+    One that has run all along, or has kept its answer across a quick restart, has the time to detect the fence.
+    """
     for p in promotions:
         until = min([rejoined_at(history, p), *(q.run.start for q in promotions if q.new == p.old and q.run.start > p.run.start)])
         promoted = min([p.run.end, *(w.acknowledged for w in history.writes if w.site == p.new and w.sent > p.run.start)])

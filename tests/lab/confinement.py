@@ -1,7 +1,7 @@
 """Confines a test that runs a kubelet, which would otherwise change the sysctls, cgroups, mounts and firewall of the machine.
 
 The test runs again in its own mount, pid, network, cgroup, IPC and UTS namespaces, and in cgroups below those of its caller. The root file
-system, /sys, and /proc/sys except for net are read-only there. It needs root and cgroup v1.
+system, /sys, and /proc/sys except for net are read-only there, apart from the folder for the logs of failures. It needs root and cgroup v1.
 """
 
 import contextlib
@@ -72,7 +72,7 @@ def protect_machine() -> None:
         run("mount", "--bind", "-o", "ro", file, f"/proc/sys/{name}")
     run("mount", "--bind", "/dev/null", "/dev/kmsg")
     FAILED_LOGS.mkdir(parents=True, exist_ok=True)
-    run("mount", "--bind", FAILED_LOGS, FAILED_LOGS)  # stays writable
+    run("mount", "--bind", FAILED_LOGS, FAILED_LOGS)
     for directory in ("/proc/sys", "/"):
         run("mount", "-o", "remount,bind,ro", directory)
 
